@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 
 namespace Cluster.Programs.Packages;
 
@@ -47,8 +48,19 @@ public sealed partial class AspireSolutionTests
         app.Run();
         """;
 
+    private const string OwnSiloAndServers = """
+        var cluster = builder.AddCluster("cluster").WithSilos<Projects.Silo>(3).WithDashboard()
+            .WithRedis(builder.AddRedis("cache")).WithPostgres(builder.AddPostgres("pg").AddDatabase("db"));
+        builder.AddProject<Projects.Api>("api").WithReference(cluster).WaitFor(cluster);
+        """;
+
     [LongestFact]
-    public async Task LinesOfTheGuide_PublishedToContainers_KeepEverythingThroughReplacementAndScaling()
+    public Task LinesOfTheGuide_PublishedToContainers_KeepEverythingThroughReplacementAndScaling() => DeployAsync(hasOwnSilo: false);
+
+    [LongestFact]
+    public Task OwnSiloAndServers_PublishedToContainers_KeepEverythingThroughReplacement() => DeployAsync(hasOwnSilo: true);
+
+    private async Task DeployAsync(bool hasOwnSilo)
     {
         FullSize.SkipUnlessWanted("Building the images and running ten containers takes minutes.");
         var whyNot = await Podman.WhyNotAsync();
@@ -56,6 +68,14 @@ public sealed partial class AspireSolutionTests
         var guide = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "publishing.md"), Cancelled);
         await File.WriteAllTextAsync(_folder.File("Grains/Program.cs"), Grains + Accounts, Cancelled);
         await File.WriteAllTextAsync(_folder.File("Api/Program.cs"), DeployedApi, Cancelled);
+        if (hasOwnSilo)
+        {
+            await _packages.PackAsync("Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Query", "Cluster.Stores.S3");
+            await _packages.WriteAsync(
+                "Silo", Silo.Replace("AddCluster()", "AddCluster().AddS3Stores()"),
+                ["Cluster.Silo", "Cluster.Silo.Sql", "Cluster.Stores.S3"], references: ["Grains"]);
+        }
+
         await using var podman = await Podman.StartAsync();
         var deployment = new ManifestDeployment(podman, _folder.File("out"));
         var checks = 0;
@@ -66,12 +86,14 @@ public sealed partial class AspireSolutionTests
         await CheckAsync(3);
         Assert.Contains("Cluster:Files:Folders", (await GetAsync("api", "escape")).Text, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync("dashboard", "api/silos")).Status);
-        Assert.Contains("silo-3", (await GetAsync("dashboard", "api/silos", deployment.Resolve("{cluster-token.value}"))).Text);
+        Assert.Contains("silo-3", (await GetAsync("dashboard", "api/silos", DashboardToken())).Text);
         Assert.DoesNotContain("Mount a named volume", (await GetAsync("silo-1", "health")).Text);
 
         await KillAsync(deployment.Programs);
         await StartAllAsync();
         await CheckAsync(3);
+        if (hasOwnSilo)
+            return;
 
         await PublishAsync(5);
         await deployment.StartAsync(["silo-4", "silo-5"]);
@@ -94,10 +116,12 @@ public sealed partial class AspireSolutionTests
         Assert.Contains("no quorum", (await GetAsync("api", "pay")).Text.Split('\n')[0]);
         Assert.Contains("no quorum", (await GetAsync("api", "lock")).Text.Split('\n')[0]);
 
+        string DashboardToken() => deployment.Resolve("{cluster-token.value}");
+
         async Task PublishAsync(int count)
         {
             var lines = CSharp().Match(guide).Groups[1].Value.Replace("MyGrains", "Grains").Replace("WithSilos(3)", $"WithSilos({count})");
-            await WriteAppHostAsync(lines, "Api", "Grains");
+            await WriteAppHostAsync(hasOwnSilo ? OwnSiloAndServers : lines, "Api", hasOwnSilo ? "Silo" : "Grains");
             var command = guide.Split('\n').First(line => line.StartsWith("dotnet run ", StringComparison.Ordinal));
             await PackedLibraries.DotnetAsync(_folder.Path, [new("ASPIRE_VERSION_CHECK_DISABLED", "true")], command.Split(' ')[1..]);
             deployment.Load();
@@ -120,7 +144,10 @@ public sealed partial class AspireSolutionTests
 
         async Task SettleAsync(int count)
         {
-            for (var number = count; number > 0; number--)
+            // The user's silo serves no HTTP.
+            if (hasOwnSilo)
+                await AwaitAsync("dashboard", "api/silos", answer => Regex.Count(answer.Text, "\"Active\"") == count, DashboardToken());
+            for (var number = hasOwnSilo ? 0 : count; number > 0; number--)
                 await AwaitAsync($"silo-{number}", "settled", answer => answer.Status == HttpStatusCode.OK);
         }
 
@@ -131,9 +158,9 @@ public sealed partial class AspireSolutionTests
             Assert.Equal($"{checks * 10}", (await GetAsync("api", "pay")).Text);
         }
 
-        async Task AwaitAsync(string name, string path, Func<(HttpStatusCode? Status, string Text), bool> isRight)
+        async Task AwaitAsync(string name, string path, Func<(HttpStatusCode? Status, string Text), bool> isRight, string? token = null)
         {
-            for (var second = 0; await GetAsync(name, path) is var answer && !isRight(answer); second++)
+            for (var second = 0; await GetAsync(name, path, token) is var answer && !isRight(answer); second++)
             {
                 if (second == 180)
                     Assert.Fail($"{name}/{path} answers {answer}.\n{await podman.LogAsync(name)}");

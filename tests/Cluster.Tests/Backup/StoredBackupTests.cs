@@ -1,4 +1,5 @@
 using Cluster.Backup;
+using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Tests.Sql;
 using Microsoft.Extensions.DependencyInjection;
@@ -50,6 +51,14 @@ public sealed class StoredBackupTests : IDisposable
         await cluster.RestoreAsync(Second, replace: true);
         await RunAsync(cluster, "INSERT INTO kept VALUES (8)");
         Assert.Equal([1, 2, 5, 8], await cluster.Client.Sql.QueryAsync<int>($"FROM kept UNION ALL FROM gone ORDER BY n", Token));
+
+        await Python.SkipWithoutAsync("deltalake");
+        var restored = await cluster.Silos.First().Value.Services.GetRequiredService<TableCatalog>().ReadAsync("kept", null, Token);
+        var sum = await Python.RunAsync(
+            "import deltalake, os, sys; print(sum(deltalake.DeltaTable(sys.argv[1]).to_pyarrow_table()['n'].to_pylist()), flush=True); "
+            + "os._exit(0)",
+            _main.File(restored.Log.Root));
+        Assert.Equal(11, sum.GetInt32());
 
         static async Task AssertRefusedAsync(string cause, Task call) =>
             Assert.Contains(cause, (await Assert.ThrowsAsync<ClusterException>(() => call)).Message, StringComparison.Ordinal);
