@@ -85,7 +85,7 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
         await tab.Page.AddInitScriptAsync("""
             const send = WebSocket.prototype.send;
             WebSocket.prototype.send = function (data) {
-                if (location.pathname === "/resources" && typeof data !== "string" && !window.release)
+                if (location.pathname === "/resources" && data.byteLength && new TextDecoder().decode(data).includes("StartCircuit"))
                     window.release = () => send.call(this, data);
                 else
                     send.call(this, data);
