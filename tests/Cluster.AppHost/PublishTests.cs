@@ -56,6 +56,13 @@ public sealed class PublishTests : IDisposable
     }
 
     [LongFact]
+    public async Task Volume_ForAnotherVersionOfPostgres_IsRefused()
+    {
+        _cluster.WithPostgres(_builder.AddPostgres("pg").WithDataVolume("data").WithImageTag("17").AddDatabase("db"));
+        await AssertRefusedAsync("after WithImageTag");
+    }
+
+    [LongFact]
     public async Task AccessRules_WithoutCertificates_AreRefused()
     {
         _cluster.WithEnvironment("Cluster__Access__billing", "jobs");

@@ -87,6 +87,17 @@ internal sealed class PublishedServers(IResourceBuilder<ClusterResource> cluster
         if (NeedsVolume(postgres.Resource, "/var/lib/postgresql"))
             postgres.WithDataVolume(VolumeOf(_cluster, postgres.Resource));
 
+        // Before version 18, the image keeps its data in an anonymous volume within this folder.
+        var tag = postgres.Resource.Annotations.OfType<ContainerImageAnnotation>().LastOrDefault()?.Tag ?? "";
+        var targets = postgres.Resource.Annotations.OfType<ContainerMountAnnotation>().Select(mount => mount.Target.TrimEnd('/'));
+        if (int.TryParse(tag.Split('.', '-')[0], out var major) && major < 18
+            && targets.Where(target => IsWithin(target, "/var/lib/postgresql")).ToList() is ["/var/lib/postgresql"])
+        {
+            throw new DistributedApplicationException(
+                $"'{postgres.Resource.Name}' would lose the cluster's data, because PostgreSQL {major} needs its volume at "
+                + "/var/lib/postgresql/data. Call WithDataVolume after WithImageTag.");
+        }
+
         // AddDatabase creates a database only in run mode.
         if (database is not null)
             postgres.WithEnvironment(context => context.EnvironmentVariables.TryAdd("POSTGRES_DB", database));

@@ -30,6 +30,9 @@ internal sealed partial class ManifestDeployment(Podman podman, string folder)
             [
                 "--network-alias", name,
                 .. volumes.Select(volume => $"--volume={podman.Volume($"{volume!["name"]}")}:{volume["target"]}"),
+
+                // From version 18, the official image has another data folder than its substitute.
+                .. $"{resource["image"]}".Contains("/postgres:18") ? (string[])["--env=PGDATA=/var/lib/postgresql/18/docker"] : [],
                 .. resource["entrypoint"] is { } entrypoint ? (string[])[$"--entrypoint={entrypoint}"] : [],
             ];
             await podman.StartAsync(
