@@ -30,6 +30,7 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     OrleansSiloCommand.Create(),
     SqlBenchmarkCommand.Create(),
     SparkCommand.Create(),
+    MergeCommand.Create(),
     StoresCommand.Create(),
     StreamsBenchmarkCommand.Create(),
     LearningBenchmarkCommand.Create(),

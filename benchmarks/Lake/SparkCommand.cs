@@ -38,7 +38,7 @@ internal static partial class SparkCommand
                 var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
 
                 // TPC-H exhausts Spark's default heap of 1 GB.
-                await using var spark = arguments.GetValue(alone) ? null : new SparkProcess(folder.Path, name == "tpch" ? 2 : 1);
+                await using var spark = arguments.GetValue(alone) ? null : new PeerProcess(folder.Path, "spark.py", name == "tpch" ? 2 : 1);
                 var measurements = await RunAsync(job, spark, arguments.GetValue(runs), cancellationToken);
                 Report.Print($"{name}, {bytes / 1e6:F0} MB, {arguments.GetValue(runs)} alternating runs", measurements, bytes);
             }
@@ -47,7 +47,7 @@ internal static partial class SparkCommand
     }
 
     public static async Task<IReadOnlyList<Measurement>> RunAsync(
-        Job job, SparkProcess? spark, int runs, CancellationToken cancellationToken)
+        Job job, PeerProcess? spark, int runs, CancellationToken cancellationToken)
     {
         List<IContender> contenders = spark is null ? [] : [new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token))];
         Dictionary<string, string> settings = new() { ["Cluster__Sql__CopyBytes"] = "0", ["Cluster__Sql__KeepWorker"] = $"{job.UsesSql}" };
@@ -112,6 +112,6 @@ internal static partial class SparkCommand
 
     internal sealed record Job(
         Func<ClusterClient, CancellationToken, Task<string>> OnCluster,
-        Func<SparkProcess, CancellationToken, Task<string>> OnSpark,
+        Func<PeerProcess, CancellationToken, Task<string>> OnSpark,
         bool UsesSql = true);
 }

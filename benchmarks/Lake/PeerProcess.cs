@@ -3,11 +3,11 @@ using System.Text.Json;
 
 namespace Cluster.Benchmarks.Lake;
 
-/// <summary>Spark in local mode, run by the Python that <c>CLUSTER_PYTHON</c> names.</summary>
-internal sealed class SparkProcess(string folder, int heapGigabytes) : IAsyncDisposable
+/// <summary>A script that answers each line with rows, run by the Python that <c>CLUSTER_PYTHON</c> names.</summary>
+internal sealed class PeerProcess(string folder, string script, int heapGigabytes = 1) : IAsyncDisposable
 {
     private readonly Process _python = Process.Start(new ProcessStartInfo(
-        Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks/Lake/spark.py")])
+        Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks/Lake", script)])
     {
         WorkingDirectory = folder,
         RedirectStandardInput = true,
@@ -21,7 +21,7 @@ internal sealed class SparkProcess(string folder, int heapGigabytes) : IAsyncDis
     {
         await _python.StandardInput.WriteLineAsync(JsonSerializer.Serialize(statement).AsMemory(), cancellationToken);
         var line = await _python.StandardOutput.ReadLineAsync(cancellationToken)
-            ?? throw new InvalidOperationException("Spark has ended. It needs Java 17, and pyspark in the Python of CLUSTER_PYTHON.");
+            ?? throw new InvalidOperationException($"{script} has ended. CLUSTER_PYTHON needs its packages, and Spark needs Java 17.");
         return JsonSerializer.Deserialize<List<object?[]>>(line)!;
     }
 
