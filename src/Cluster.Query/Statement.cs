@@ -71,11 +71,14 @@ internal static partial class Statement
 
     private static string SyntaxError(JsonElement error, string text, int skipped)
     {
-        var message = error.GetProperty("error_message").GetString();
+        var message = error.GetProperty("error_message").GetString()
+            + (AsOf().IsMatch(text) ? ". To read an earlier version, write AT (VERSION => 3) or AT (TIMESTAMP => ...)."
+                : text.StartsWith("DESCRIBE DETAIL ", StringComparison.OrdinalIgnoreCase) ? ". Use SHOW CREATE TABLE or DESCRIBE HISTORY."
+                : "");
         return error.TryGetProperty("position", out var position)
             && int.TryParse(position.GetString(), CultureInfo.InvariantCulture, out var at)
-            ? QueryPlace.Describe(message!, text, at + skipped)
-            : message!;
+            ? QueryPlace.Describe(message, text, at + skipped)
+            : message;
     }
 
     private static void Visit(
@@ -129,6 +132,9 @@ internal static partial class Statement
 
     [GeneratedRegex(@"^\s*EXPLAIN\s+(ANALYZE\s+)?", RegexOptions.IgnoreCase)]
     private static partial Regex Explain();
+
+    [GeneratedRegex(@"\b(VERSION|TIMESTAMP)\s+AS\s+OF\b", RegexOptions.IgnoreCase)]
+    private static partial Regex AsOf();
 
     [GeneratedRegex(@"\bPIVOT(_WIDER)?\b", RegexOptions.IgnoreCase)]
     private static partial Regex Pivot();

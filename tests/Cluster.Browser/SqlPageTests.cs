@@ -81,6 +81,12 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
         await Expect(Editor(tab).Locator(".tok-keyword")).ToHaveTextAsync(["FROM", "SELECT"]);
         await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["41", "pear"]);
+        await Editor(tab).FillAsync("DELETE FROM harvest");
+        await Editor(tab).PressAsync("Control+Enter");
+        await Expect(tab.Region("Tables and files")).ToContainTextAsync("version 1");
+        await tab.Page.GetByText("Show history").ClickAsync();
+        await Expect(tab.Page.Locator("tbody td:nth-child(3)")).ToHaveTextAsync(["DELETE", "CREATE TABLE"]);
+        await tab.ShootBothWidthsAsync("table-history");
         await Editor(tab).FillAsync("DROP TABLE harvest");
         await Editor(tab).PressAsync("Control+Enter");
         await Expect(tab.Page.GetByLabel("Contents of harvest")).ToHaveCountAsync(0);

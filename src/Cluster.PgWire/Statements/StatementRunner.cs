@@ -50,7 +50,12 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             {
                 var (command, rows, warnings) = await LocateErrorAsync(backend.WriteAsync(sql, stop), sql, statement);
                 warnings.ToList().ForEach(warn);
-                return command switch { "INSERT" => $"INSERT 0 {rows}", "COPY" => $"COPY {rows}", _ => command };
+                return command switch
+                {
+                    "INSERT" => $"INSERT 0 {rows}",
+                    "COPY" or "UPDATE" or "DELETE" or "MERGE" => $"{command} {rows}",
+                    _ => command,
+                };
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 using static Cluster.Query.TableUses;
@@ -128,11 +129,20 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
 
     private VersionClause Version(JsonNode at, int start)
     {
+        if (Text(at, "unit") == "TIMESTAMP" && AtTime().Match(text, start) is { Success: true } head)
+        {
+            var (first, depth) = (head.Index + head.Length, 1);
+            var length = SqlToken.Read(text[first..])
+                .FirstOrDefault(token => (depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0) == 0).Start;
+            return new VersionClause(new(head.Index, head.Length + length + 1), null, text.Substring(first, length).Trim());
+        }
+
         var version = Convert.ToString(Value(at["expr"]!), CultureInfo.InvariantCulture);
         return Text(at, "unit") == "VERSION" && long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             && RangeOf(AtVersion().Match(text, start)) is { } place
             ? new VersionClause(place, number)
-            : throw new QueryException("AT takes only a table's version, as an integer from 0 or a parameter: AT (VERSION => 3).");
+            : throw new QueryException(
+                "AT takes only an integer from 0, a time or a parameter: AT (VERSION => 3), or AT (TIMESTAMP => '2026-01-31 12:00:00').");
     }
 
     private QueryName? Call(JsonObject call, string function) => Paths(call) is { } paths && Start(call) is { } start
@@ -191,6 +201,9 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
 
     [GeneratedRegex(@"\bAT\s*\(\s*VERSION\s*=>\s*(\d+|'\d+'|\$\w+)\s*\)", Sql)]
     private static partial Regex AtVersion();
+
+    [GeneratedRegex(@"\bAT\s*\(\s*TIMESTAMP\s*=>", Sql)]
+    private static partial Regex AtTime();
 
     [GeneratedRegex($@"\G[\w"".]+{Space}\({Space}(?<paths>{Literal}|\[({Space}{Literal}{Space},?)*{Space}\]){Space}[,)]", Sql)]
     private static partial Regex FirstArgument();

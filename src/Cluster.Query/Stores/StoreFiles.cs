@@ -24,6 +24,7 @@ internal static class StoreFiles
         (Inputs, _askSilo, _mayOnlyAnalyse) = (request.Inputs ?? new(), askSilo, request.AnalyseFrom < long.MaxValue);
         IsWhole.Clear();
         Later.Clear();
+        DeletionFilter.BeginQuery();
     }
 
     /// <summary>Whether a path has the form of a store path. The silo decides whether such a store exists.</summary>

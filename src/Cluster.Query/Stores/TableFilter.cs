@@ -6,7 +6,7 @@ using static Cluster.Query.TableUses;
 
 namespace Cluster.Query;
 
-/// <summary>Extracts one table's row filter from a WHERE clause. Any unrecognized condition is assumed to match every row.</summary>
+/// <summary>Extracts one table's row filter from WHERE and ON. Any unrecognized condition is assumed to match every row.</summary>
 internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonNode, object?> valueOf)
 {
     private const int MaxDepth = 12;
@@ -37,10 +37,14 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         }
 
         var alias = Text(table, "alias") is { Length: > 0 } given ? given : Text(table, "table_name")!;
-        return IsUnchanged(node) && node.Parent is JsonObject query && query["from_table"] == node && IsUnchanged(query)
-            && query["where_clause"] is { } where
-            ? new TableFilter(alias, [.. Joins(node)], valueOf).Read(where, 0)
-            : null;
+        var filter = IsUnchanged(node) && node.Parent is JsonObject query && query["from_table"] == node && IsUnchanged(query)
+            && query["where_clause"] is { } where ? new TableFilter(alias, [.. Joins(node)], valueOf).Read(where, 0) : null;
+
+        // In these joins, a row that fails ON has no effect.
+        return IsUnchanged(table) && table.Parent is JsonObject own && Text(own, "ref_type") == "REGULAR" && own["condition"] is { } on
+            && (Text(own, "join_type"), own["right"] == table) is ("INNER", _) or ("ANTI", true)
+            ? new(FilterKind.And, Parts: [filter ?? Unknown, new TableFilter(alias, [.. Joins(own)], valueOf).Read(on, 0)])
+            : filter;
     }
 
     private static bool IsUnchanged(JsonObject node) => node["sample"] is null && node["column_name_alias"] is not JsonArray { Count: > 0 };

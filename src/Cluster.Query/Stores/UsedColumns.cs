@@ -38,7 +38,10 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
         }
 
         var unread = NeedsAll ? [] : Unread(database, files, rows);
-        StoreFiles.FetchColumns(files, [.. unread.Select(column => column.Name)]);
+        var mapped = StoreFiles.Inputs.Tables.Find(table => table.Stored is not null && table.Files.Any(file => file.Path == files[0]));
+        var names = unread.ConvertAll(column => column.Name);
+        StoreFiles.FetchColumns(
+            files, [.. mapped?.Stored!.Where((_, i) => names.Contains(mapped.Columns[i].Name)).Select(column => column.Name) ?? names]);
         var errors = unread.Select(column => $"error('{NotFetched}')::VARCHAR::{column.Type} AS {Database.Identifier(column.Name)}");
         return unread.Count == 0 ? rows : $"SELECT * REPLACE ({string.Join(", ", errors)}) FROM ({rows})";
     }

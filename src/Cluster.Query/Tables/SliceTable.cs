@@ -19,7 +19,7 @@ internal static partial class SliceTable
             throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
 
         var groups = pieces.SelectMany((piece, index) => piece.From is null
-            ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(group))
+            ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(database, group))
             : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), maxBytes)]);
         var files = pieces.SelectMany(piece => piece.Groups).SelectMany(group => group.Files);
         var rows = columns.Select(database, pieces[0].Groups[0].Function, [.. files], Reading(groups));

@@ -12,9 +12,11 @@ internal sealed class TableFileWriter(
     /// <summary>With more partitions, DuckDB closes files and begins new ones all the time.</summary>
     public const int MaxOpen = 1000;
 
-    /// <summary>A partition's file may have this many times the usual size, because dividing it means writing it again.</summary>
-    private const int MaxOversize = 4;
+    /// <summary>A file may have this many times the usual size, because dividing it means writing it again.</summary>
+    private const int MaxOversize = 2;
 
+    private const int GroupRows = 122_880;
+    private const int MinGroupRows = 2048;
     private const int PartitionsPerBatch = 32;
     private const string SortedTable = "\"cluster sorted\"";
     private const string TooManyFiles = "The rows have too many partitions for one pass.";
@@ -22,20 +24,21 @@ internal sealed class TableFileWriter(
     private readonly string _keys = string.Join(", ", partitions.Select(column => Database.Identifier(column.Name)));
 
     public List<WrittenFile> Write(string query) =>
-        partitions.Count == 0 ? Copy(query, "all") : [.. WritePartitions(query).SelectMany(DivideIfLarge)];
+        [.. (partitions.Count == 0 ? Copy(query, "all") : WritePartitions(query)).SelectMany(DivideIfLarge)];
 
-    /// <summary>DuckDB cannot limit the size of files while it partitions rows.</summary>
+    /// <summary>DuckDB cannot limit the size of files while it partitions rows, and ends a file only after a row group.</summary>
     private List<WrittenFile> DivideIfLarge(WrittenFile file, int index)
     {
         var large = new FileInfo(Path.Combine(folder, file.Path));
-        if (large.Length <= MaxOversize * fileBytes)
+        if (large.Length <= Math.Min(MaxOversize * fileBytes, QueryOutput.MaxFileBytes))
             return [file];
 
         // Outside the folder, its rows do not count twice against the statement's limit.
         large.MoveTo($"{folder}.parquet");
         command.Parameters.Clear();
+        var groupRows = Math.Clamp((long)(file.Rows * (fileBytes / 8.0) / large.Length), MinGroupRows, GroupRows);
         var pieces = new TableFileWriter(database, command, [.. columns.Except(partitions)], [], folder, fileBytes)
-            .Copy($"FROM read_parquet({Database.Quoted(large.FullName)}, hive_partitioning = false)", $"divided-{index}");
+            .Copy($"FROM read_parquet({Database.Quoted(large.FullName)}, hive_partitioning = false)", $"divided-{index}", groupRows);
         large.Delete();
         return pieces.ConvertAll(piece => piece with { Partition = file.Partition });
     }
@@ -76,14 +79,15 @@ internal sealed class TableFileWriter(
             Copy($"SELECT * EXCLUDE ({rank}) FROM {SortedTable} WHERE {rank} BETWEEN {batch[0]} AND {batch[^1]}", $"{batch[0]}"))];
     }
 
-    private List<WrittenFile> Copy(string query, string subfolder)
+    private List<WrittenFile> Copy(string query, string subfolder, long groupRows = GroupRows)
     {
         var target = Path.Combine(folder, subfolder);
         var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys})" : $"FILE_SIZE_BYTES {fileBytes}";
 
         // Random file names, because different partition values can share a folder, such as 'a' and 'A' on Windows.
         command.CommandText = $"COPY ({query}) TO {Database.Quoted(target)} "
-            + $"(FORMAT parquet, {layout}, FILENAME_PATTERN '{{uuid}}', WRITE_BLOOM_FILTER false, RETURN_STATS)";
+            + $"(FORMAT parquet, {layout}, ROW_GROUP_SIZE {groupRows}, FILENAME_PATTERN '{{uuid}}', "
+            + "WRITE_BLOOM_FILTER false, RETURN_STATS)";
         try
         {
             return WrittenStatistics.Read(database, command, columns, target)

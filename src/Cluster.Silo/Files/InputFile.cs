@@ -41,6 +41,10 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string?>? PartitionValues { get; init; }
 
+    /// <summary>For a data file of a table, where its deletion vector is, by source. Two sources may read different versions.</summary>
+    [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<int, string>? Deletions { get; init; }
+
     /// <summary>Opens a file in a store. It is not sent or stored: each silo sets its own with <see cref="ReadWith"/>.</summary>
     [JsonIgnore]
     [field: NonSerialized]

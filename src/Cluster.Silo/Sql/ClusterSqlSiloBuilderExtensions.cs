@@ -45,6 +45,8 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<CatalogStatements>();
         services.AddSingleton<FileStatements>();
         services.AddSingleton<TableStatements>();
+        services.AddSingleton<FileRewriter>();
+        services.AddSingleton<ChangeStatements>();
         services.AddSingleton<StatementRunner>();
         services.AddSingleton<TableListing>();
         services.AddSingleton<ViewColumns>();

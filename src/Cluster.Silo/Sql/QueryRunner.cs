@@ -18,7 +18,7 @@ namespace Cluster.Silo.Sql;
 /// <summary>Runs a query on this silo, or on several if its input is large and it can be split.</summary>
 internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
-    TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser)
+    TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser, IClusterManifestProvider manifests)
 {
     private const int MaxShown = 300;
 
@@ -29,13 +29,14 @@ internal sealed class QueryRunner(
 
     /// <exception cref="OperationCanceledException">The query was canceled, or the silo is stopping.</exception>
     public Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken) =>
-        RunAsync(question, write: null, cancellationToken);
+        RunAsync(question, write: null, target: null, cancellationToken);
 
     /// <summary>Runs the query of a statement, whose parts may write its rows.</summary>
-    public async Task<SqlAnswer> RunAsync(SqlQuestion question, SharedWrite? write, CancellationToken cancellationToken)
+    public async Task<SqlAnswer> RunAsync(
+        SqlQuestion question, SharedWrite? write, ChangeTarget? target, CancellationToken cancellationToken)
     {
         var start = time.GetTimestamp();
-        var answer = await AnswerAsync(question, write, cancellationToken).ConfigureAwait(false);
+        var answer = await AnswerAsync(question, write, target, cancellationToken).ConfigureAwait(false);
         var duration = time.GetElapsedTime(start);
         var plan = answer.Plan is { Parts.Count: 0 } whole
             ? whole with { Parts = [new SqlPlanPart(silo.Name, "all", duration)] }
@@ -43,7 +44,8 @@ internal sealed class QueryRunner(
         return answer with { Silo = silo.Name, Duration = duration, Plan = plan };
     }
 
-    private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, SharedWrite? write, CancellationToken cancellationToken)
+    private async Task<SqlAnswer> AnswerAsync(
+        SqlQuestion question, SharedWrite? write, ChangeTarget? target, CancellationToken cancellationToken)
     {
         var silos = hosts.ActiveMembers;
         var from = DivideFrom(silos, question).Bytes;
@@ -55,7 +57,7 @@ internal sealed class QueryRunner(
         BoundQuery bound;
         try
         {
-            bound = await newBinder().BindAsync(question, frame, cancellationToken).ConfigureAwait(false);
+            bound = await newBinder().For(target).BindAsync(question, frame, cancellationToken).ConfigureAwait(false);
             await CheckViewsAsync(bound, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or StoreException or TableException)
@@ -184,6 +186,9 @@ internal sealed class QueryRunner(
 
         if (question.Inputs?.ToBytes().Length > MaxInputBytes)
             return (long.MaxValue, "the list of its files is too long to send to other silos");
+
+        if (question.Inputs?.Tables.Exists(table => !table.IsPlain) == true && !PackingSilos.AreAll(silos, manifests.Current))
+            return (long.MaxValue, "silos of an earlier release cannot read its table in this way");
 
         var bytes = options.Value.SplitBytes ?? SplitChooser.MinBytesToDivide;
         return (bytes, string.Create(CultureInfo.InvariantCulture, $"none of its tables has {bytes >> 20:N0} MiB that can be divided"));

@@ -1,5 +1,7 @@
+using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Stores;
 using Cluster.Sql;
 
 namespace Cluster.Silo.Sql;
@@ -29,8 +31,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
             _number = question.Number;
         }
 
-        var query = _query ??= new AttendedWork<SqlAnswer>(
-            async stop => await runner.RunAsync(await tables.ExpandAsync(question, stop), stop), time);
+        var query = _query ??= new AttendedWork<SqlAnswer>(stop => AnswerAsync(question, stop), time);
         if (!await query.EndsWithinAsync(wait, cancellationToken) || query != _query)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -69,6 +70,20 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
 
     /// <summary>Cancels the query when the grain is deactivated.</summary>
     public void Dispose() => _query?.Dispose();
+
+    private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, CancellationToken stop)
+    {
+        try
+        {
+            question = await tables.ExpandAsync(question, stop);
+        }
+        catch (Exception e) when (e is SqlFailedException or TableException or StoreException)
+        {
+            return new SqlAnswer(null, e.Message);
+        }
+
+        return await runner.RunAsync(question, stop);
+    }
 
     private void Forget()
     {

@@ -88,6 +88,9 @@ internal sealed class CatalogStorage(IServiceProvider services)
         if (after?.Location is { } location && catalog.Retired.Contains(location))
             throw new TableException($"The table at {location} was dropped. Create {after.Name} again, in another location.");
 
+        if (after is not null && catalog.Find(after.Name) is { } other && other != before)
+            throw TableCatalog.Exists(other);
+
         var entries = catalog.Entries.Where(entry => entry != before).Append(after).OfType<CatalogEntry>().ToList();
 
         // Keep the files if another entry refers to the same location.

@@ -47,13 +47,18 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     /// <param name="log">The table's log.</param>
     /// <param name="plan">Gets the newest version. Returns the actions or null for none, and throws for a conflict.</param>
     /// <param name="cancellationToken">Stops waiting. The commit may still take effect.</param>
+    public Task<TableSnapshot> CommitAsync(
+        DeltaLog log, Func<TableSnapshot?, IReadOnlyList<LogAction>?> plan, CancellationToken cancellationToken) =>
+        CommitAsync(log, table => ValueTask.FromResult(plan(table)), cancellationToken);
+
+    /// <summary>Commits with a plan that reads the store.</summary>
     public async Task<TableSnapshot> CommitAsync(
-        DeltaLog log, Func<TableSnapshot?, IReadOnlyList<LogAction>?> plan, CancellationToken cancellationToken)
+        DeltaLog log, Func<TableSnapshot?, ValueTask<IReadOnlyList<LogAction>?>> plan, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var table = await FindAsync(log, cancellationToken);
-            if (plan(table) is not { } actions)
+            if (await plan(table) is not { } actions)
                 return table!;
 
             if (table is not null)

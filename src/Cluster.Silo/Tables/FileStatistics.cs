@@ -51,11 +51,11 @@ internal static class FileStatistics
 
     public static ColumnRange RangeOf(string? statistics, TableColumn column)
     {
-        var root = column.IsNested ? default : Parse(statistics);
+        var (root, name) = (column.IsNested ? default : Parse(statistics), column.StoredName ?? column.Name);
         return new(
-            Trusted(column, Member(Member(root, "minValues"), column.Name), isUpper: false),
-            Trusted(column, Member(Member(root, "maxValues"), column.Name), isUpper: true),
-            CountOf(Member(Member(root, "nullCount"), column.Name)));
+            Trusted(column, Member(Member(root, "minValues"), name), isUpper: false),
+            Trusted(column, Member(Member(root, "maxValues"), name), isUpper: true),
+            CountOf(Member(Member(root, "nullCount"), name)));
     }
 
     private static JsonNode? Written(TableColumn column, object? bound, bool isUpper) => bound switch

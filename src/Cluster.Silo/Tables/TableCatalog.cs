@@ -27,15 +27,18 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
     public async Task<CatalogEntry?> FindAsync(string name, CancellationToken cancellationToken) =>
         (await storage.ReadAsync(cancellationToken)).Find(name);
 
+    /// <exception cref="TableException">The name is not that of a table.</exception>
+    public async Task<CatalogEntry> FindTableAsync(string name, CancellationToken cancellationToken) =>
+        AsTable(name, await FindAsync(name, cancellationToken));
+
     /// <summary>Reads a version of a table, or the newest.</summary>
-    public async Task<TableSnapshot> ReadAsync(string name, long? version, CancellationToken cancellationToken)
-    {
-        var entry = await FindAsync(name, cancellationToken)
-            ?? throw new TableException($"There is no table {name}. SHOW TABLES lists the tables.");
-        return await tables.ReadAsync(
-            entry.Location ?? throw new TableException($"{entry.Name} is a view, not a table. Only a query can read it."),
-            version, cancellationToken);
-    }
+    public async Task<TableSnapshot> ReadAsync(string name, long? version, CancellationToken cancellationToken) =>
+        await tables.ReadAsync((await FindTableAsync(name, cancellationToken)).Location!, version, cancellationToken);
+
+    /// <summary>Gives a table another name. Its files stay where they are.</summary>
+    public Task RenameAsync(
+        string name, string newName, string operationId, Action<CatalogEntry> checkAccess, CancellationToken cancellationToken) =>
+        storage.ChangeAsync(name, operationId, checkAccess, entry => AsTable(name, entry) with { Name = newName }, cancellationToken);
 
     public Task CreateViewAsync(CatalogEntry view, bool replace, string operationId, CancellationToken cancellationToken) =>
         CreateAsync(view, replace, operationId, checkAccess: null, cancellationToken);
@@ -72,6 +75,13 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
 
         return dropped.Existed;
     }
+
+    private static CatalogEntry AsTable(string name, CatalogEntry? entry) => entry switch
+    {
+        null => throw new TableException($"There is no table {name}. SHOW TABLES lists the tables."),
+        { Location: null } => throw new TableException($"{entry.Name} is a view, not a table. Only a query can read it."),
+        _ => entry,
+    };
 
     private static string KindOf(CatalogEntry entry) => entry.Location is null ? "view" : "table";
 

@@ -10,6 +10,12 @@ namespace Cluster.Silo.Tables;
 [GenerateSerializer, Immutable, Alias("Cluster.Tables.TableFile")]
 internal sealed record TableFile(string Path, long Length, IReadOnlyDictionary<string, string?> PartitionValues, string? Statistics)
 {
+    /// <summary>The rows that another engine has deleted. Only files that Cluster writes are sent or stored, and they have none.</summary>
+    [JsonIgnore]
+    [field: NonSerialized]
+    public DeletionVector? Deleted { get; init; }
+
+    /// <summary>Includes the deleted rows.</summary>
     [JsonIgnore]
     public long? Rows => FileStatistics.RowsOf(Statistics);
 

@@ -18,7 +18,9 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     /// <param name="name">The table.</param>
     /// <param name="retention">How long removed files are kept. The default and maximum is the table's setting, or 7 days.</param>
     /// <param name="cancellationToken">Stops deleting.</param>
-    public async Task<(int Files, long Bytes)> VacuumAsync(string name, TimeSpan? retention, CancellationToken cancellationToken)
+    /// <returns>What was deleted, and how many data files remain that the log does not list.</returns>
+    public async Task<(int Files, long Bytes, int Unlisted)> VacuumAsync(
+        string name, TimeSpan? retention, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
         var (log, folder, state) = await ListAsync(name, cancellationToken);
@@ -33,15 +35,26 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
         var knownNames = NamesIn(state);
-        var unused = folder.DataFiles.Where(IsExpired).ToList();
+        var erased = retention is null ? [] : await log.EraseAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
+        var unused = folder.DataFiles.Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
+        var unlisted = folder.DataFiles.Except(unused).Count(file => !knownNames.Contains(Path.GetFileName(file.Key)));
         await folder.DeleteAsync(unused, cancellationToken);
-        foreach (var file in log.ExpiredAmong(folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state))))
+
+        // Without a checkpoint, the commits that describe deleted rows would stay until the 100th version.
+        var (logFiles, expiry) = (folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state)));
+        if (await log.FindExpiredDeletionAsync(logFiles, expiry, cancellationToken) is { } deletion)
+        {
+            await tables.CheckpointAsync(await tables.ReadAsync(log.Location, deletion, cancellationToken), cancellationToken);
+            logFiles = await log.Store.ListAsync(log.Root + DeltaLog.Folder, cancellationToken);
+        }
+
+        foreach (var file in log.ExpiredAmong(logFiles, expiry))
         {
             await log.Store.DeleteAsync(file.Key, cancellationToken);
             unused.Add(file);
         }
 
-        return (unused.Count, unused.Sum(file => file.Length));
+        return (unused.Count, unused.Sum(file => file.Length), unlisted);
 
         bool IsExpired(StoredFile file) => state.Tombstones.GetValueOrDefault(folder.PathOf(file))?.DeletionTimestamp is { } removed
             ? removed <= removedBy
@@ -69,7 +82,8 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     {
         var table = await ReadWritableAsync(name, cancellationToken);
         var groups = table.Files.Where(file => file.Length < SmallBytes)
-            .GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(Pack).Where(group => group.Count > 1).ToList();
+            .GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(files => Pack(files, BytesPerGroup))
+            .Where(group => group.Count > 1).ToList();
         var merged = await MergeAsync(table, groups, rewrite, cancellationToken);
         return groups.Count == 0 || merged.Removed > 0
             ? merged
@@ -118,13 +132,14 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     private static HashSet<string> NamesIn(LogState state) =>
         [.. state.Files.Keys.Concat(state.Tombstones.Keys).Select(path => Path.GetFileName(path))];
 
-    private static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files)
+    /// <summary>Groups consecutive files. Only a group of one file can exceed the size.</summary>
+    internal static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files, long maxBytes)
     {
         var group = new List<TableFile>();
         var bytes = 0L;
         foreach (var file in files)
         {
-            if (group.Count == FilesPerGroup || bytes + file.Length > BytesPerGroup)
+            if (group.Count == FilesPerGroup || (group.Count > 0 && bytes + file.Length > maxBytes))
             {
                 yield return group;
                 group = [];
@@ -135,7 +150,8 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
             bytes += file.Length;
         }
 
-        yield return group;
+        if (group.Count > 0)
+            yield return group;
     }
 
     /// <summary>Lists the folder before reading the log, so that the state includes every listed file that was already committed.</summary>

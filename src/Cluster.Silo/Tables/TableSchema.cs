@@ -10,6 +10,14 @@ namespace Cluster.Silo.Tables;
 [GenerateSerializer, Immutable, Alias("Cluster.Tables.TableColumn")]
 internal sealed record TableColumn(string Name, string Type, bool IsNullable = true)
 {
+    /// <summary>With column mapping, the column's name in data files, statistics and partition values.</summary>
+    [Id(0), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? StoredName { get; init; }
+
+    /// <summary>With column mapping, the column's ID in data files.</summary>
+    [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? FieldId { get; init; }
+
     /// <summary>The type as DuckDB names it.</summary>
     [JsonIgnore]
     public string SqlType => TableTypes.ToSql(Type, Name);
@@ -28,6 +36,10 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
 
     public bool IsSameAs(TableSchema other) =>
         Columns.SequenceEqual(other.Columns) && PartitionColumns.SequenceEqual(other.PartitionColumns, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Whether files that were written for another schema fit: this one has at most further nullable columns.</summary>
+    public bool Accepts(TableSchema written) => written.IsSameAs(this with { Columns = [.. Columns.Take(written.Columns.Count)] })
+        && Columns.Skip(written.Columns.Count).All(column => column.IsNullable);
 
     /// <exception cref="TableException">A table with these columns cannot be written.</exception>
     public void Check()
@@ -57,7 +69,8 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
     /// <summary>Returns the warnings to show when a table is created with these columns.</summary>
     public IEnumerable<string> Warnings()
     {
-        var names = TableTypes.NamesIn(TableTypes.Struct(Columns)).Where(name => name.Any(" ,;{}()=\t\n".Contains)).ToList();
+        var names = TableTypes.FieldsIn(TableTypes.Struct(Columns)).Select(field => field.Name)
+            .Where(name => name.Any(" ,;{}()=\t\n".Contains)).ToList();
         if (names.Count > 0)
         {
             yield return $"Spark cannot alter a table with these column names: '{string.Join("', '", names)}'. "

@@ -26,7 +26,7 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
         field ??= State.Files.OrderBy(file => file.Value.Order).Select(file => FileOf(file.Key, file.Value.Add)).ToArray();
 
     /// <summary>The number of rows, if all files have statistics.</summary>
-    public long? Rows => Files.Aggregate((long?)0, (rows, file) => rows + file.Rows);
+    public long? Rows => Files.Aggregate((long?)0, (rows, file) => rows + file.Rows - (file.Deleted?.Cardinality ?? 0));
 
     public string KeyOf(TableFile file) => Log.Root + file.Path;
 
@@ -52,8 +52,16 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
                 + "Vacuum deletes the files of old versions: read a later version, or restore the file.");
     }
 
+    /// <summary>Deletes files that were never committed. A vacuum deletes those that remain if the store is unreachable.</summary>
+    public async Task TryDeleteAsync(IEnumerable<TableFile> files) =>
+        await Parallel.ForEachAsync(files, (file, token) => new ValueTask(Store.DeleteAsync(KeyOf(file), token)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     public TableFile FileOf(string path, AddAction add) => new(
         path, add.Size,
         Schema.PartitionColumns.ToDictionary(name => name, name => TableSubset.PartitionValue(Location, Schema.Find(name)!, add)),
-        add.Stats);
+        add.Stats)
+    {
+        Deleted = add.DeletionVector,
+    };
 }

@@ -29,15 +29,22 @@ internal static partial class TableTypes
     }
 
     /// <summary>The fields of a struct type.</summary>
-    public static TableColumn[] FieldsOf(string type) => JsonNode.Parse(type) is JsonObject root && root["fields"] is JsonArray fields
-        ? [.. fields.Select(field => new TableColumn($"{field?["name"]}", TextOf(field?["type"]), $"{field?["nullable"]}" != "false"))]
-        : throw new TableException("A struct in the schema has no fields.");
+    public static TableColumn[] FieldsOf(string type, bool isMapped = false) =>
+        JsonNode.Parse(type) is JsonObject root && root["fields"] is JsonArray fields
+            ? [.. fields.Select(field => new TableColumn($"{field?["name"]}", TextOf(field?["type"]), $"{field?["nullable"]}" != "false")
+            {
+                StoredName = !isMapped ? null : (string?)field?["metadata"]?["delta.columnMapping.physicalName"]
+                    ?? throw new TableException($"It uses column mapping, but the column '{field?["name"]}' has no physical name."),
+                FieldId = isMapped ? (int?)field?["metadata"]?["delta.columnMapping.id"] : null,
+            })]
+            : throw new TableException("A struct in the schema has no fields.");
 
-    /// <summary>The names of a type's fields, at any depth.</summary>
-    public static IEnumerable<string> NamesIn(string type) => NodeOf(type) switch
+    /// <summary>A type's fields, at any depth.</summary>
+    public static IEnumerable<TableColumn> FieldsIn(string type, bool isMapped = false) => NodeOf(type) switch
     {
-        JsonObject nested when nested.ContainsKey("fields") => FieldsOf(type).SelectMany(field => NamesIn(field.Type).Prepend(field.Name)),
-        JsonObject nested => nested.SelectMany(part => NamesIn(TextOf(part.Value))),
+        JsonObject nested when nested.ContainsKey("fields") =>
+            FieldsOf(type, isMapped).SelectMany(field => FieldsIn(field.Type, isMapped).Prepend(field)),
+        JsonObject nested => nested.SelectMany(part => FieldsIn(TextOf(part.Value), isMapped)),
         _ => [],
     };
 
@@ -48,7 +55,7 @@ internal static partial class TableTypes
     public static bool IsInteger(string type) => type is "byte" or "short" or "integer" or "long";
 
     /// <exception cref="TableException">The type is not supported.</exception>
-    public static string ToSql(string type, string column)
+    public static string ToSql(string type, string column, bool isMapped = false)
     {
         var nested = NodeOf(type) as JsonObject;
         return (nested is null ? type : $"{nested["type"]}") switch
@@ -66,14 +73,14 @@ internal static partial class TableTypes
             "void" => "INTEGER",
             "array" => $"{Part("elementType")}[]",
             "map" => $"MAP({Part("keyType")}, {Part("valueType")})",
-            "struct" => $"STRUCT({string.Join(", ", FieldsOf(type).Select(Field))})",
+            "struct" => $"STRUCT({string.Join(", ", FieldsOf(type, isMapped).Select(Field))})",
             _ when AsDecimal(type) is var (precision, scale) => $"DECIMAL({precision},{scale})",
             var other => throw new TableException($"The column '{column}' has the type '{other}', which Cluster does not support."),
         };
 
-        string Part(string name) => ToSql(TextOf(nested?[name]), column);
+        string Part(string name) => ToSql(TextOf(nested?[name]), column, isMapped);
 
-        string Field(TableColumn field) => $"{DoubleQuotes.Around(field.Name)} {ToSql(field.Type, column)}";
+        string Field(TableColumn field) => $"{DoubleQuotes.Around(field.StoredName ?? field.Name)} {ToSql(field.Type, column, isMapped)}";
     }
 
     private static JsonNode NodeOf(string type) => type.StartsWith('{') ? JsonNode.Parse(type)! : JsonValue.Create(type);

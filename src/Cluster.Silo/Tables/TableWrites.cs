@@ -72,9 +72,10 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             _ when write.TableId is not null && write.TableId != table?.State.Metadata!.Id => $"was dropped {Meanwhile}",
             _ when table is null => null,
             WriteMode.Create => "already exists. Append to it, replace it, or choose another name.",
-            WriteMode.Append when !schema.IsSameAs(table.Schema) => $"got other columns or partitions {Meanwhile}",
-            WriteMode.Replace when table.Version != write.ReadVersion => $"was changed by another writer {Meanwhile}",
-            WriteMode.Replace when bool.TryParse(table.State.Setting("delta.appendOnly"), out var isAppendOnly) && isAppendOnly =>
+            WriteMode.Append when !table.Schema.Accepts(schema) => $"got other columns or partitions {Meanwhile}",
+            WriteMode.Replace when table.Version != write.ReadVersion =>
+                $"was changed by another writer {Meanwhile} INSERT OVERWRITE, UPDATE and DELETE can run beside other writers.",
+            WriteMode.Replace when table.State.IsAppendOnly =>
                 "has the setting delta.appendOnly, so it cannot be replaced. Append to it, or write another table.",
             _ => null,
         };
@@ -104,12 +105,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         var now = time.GetUtcNow();
         schema.Check();
         ThrowIfConflict(write, schema, table);
-        if (now - write.Began > Retention.MaxWriteDuration)
-        {
-            throw new TableException(
-                $"The write to {write.Name} took more than {Retention.MaxWriteDuration.Days} days, and had no effect. Divide it.");
-        }
-
+        Retention.CheckWriteDuration(write.Name, now - write.Began);
         if (schema.Columns.FirstOrDefault(column => !column.IsNullable && files.Any(file => file.RangeOf(column).Nulls != 0)) is { } broken)
             throw new TableException($"The column '{broken.Name}' of {write.Name} is NOT NULL. Give it a value in every row.");
 

@@ -80,8 +80,8 @@ public sealed class ClusterSql
     }
 
     /// <summary>
-    /// Runs a statement that writes: <c>CREATE TABLE</c>, <c>INSERT</c>, <c>CREATE VIEW</c>, <c>DROP</c>, <c>COPY ... TO</c>,
-    /// <c>OPTIMIZE</c> or <c>VACUUM</c>. The statement takes effect once, even if its silo dies and another one repeats it.
+    /// Runs a statement that writes, such as <c>CREATE TABLE</c>, <c>INSERT</c>, <c>UPDATE</c>, <c>DELETE</c>, <c>MERGE</c> or
+    /// <c>COPY ... TO</c>. The statement takes effect once, even if its silo dies and another one repeats it.
     /// </summary>
     /// <param name="statement">An interpolated string. See <see cref="SqlQuery"/>. <see cref="SqlQuery.MaxRows"/> does not apply.</param>
     /// <param name="cancellationToken">Cancels the statement, which then changes no rows, unless its commit has begun.</param>

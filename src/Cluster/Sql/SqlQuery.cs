@@ -17,7 +17,7 @@ namespace Cluster.Sql;
 public sealed class SqlQuery
 {
     private static readonly string[] WritingKeywords =
-        ["CREATE", "INSERT", "DROP", "COPY", "OPTIMIZE", "VACUUM", "UPDATE", "DELETE", "MERGE", "ALTER", "TRUNCATE"];
+        ["CREATE", "INSERT", "DROP", "COPY", "OPTIMIZE", "VACUUM", "UPDATE", "DELETE", "MERGE", "ALTER", "TRUNCATE", "RESTORE"];
 
     private readonly StringBuilder _text;
     private readonly Dictionary<string, object?> _parameters = new(StringComparer.OrdinalIgnoreCase);

@@ -5,8 +5,8 @@ namespace Cluster.Sql;
 public sealed record SqlStatementResult
 {
     /// <summary>
-    /// Gets the kind of statement: <c>CREATE TABLE</c>, <c>INSERT</c>, <c>CREATE VIEW</c>, <c>DROP TABLE</c>, <c>DROP VIEW</c>,
-    /// <c>COPY</c>, <c>OPTIMIZE</c> or <c>VACUUM</c>.
+    /// Gets the kind of statement, such as <c>CREATE TABLE</c>, <c>INSERT</c>, <c>UPDATE</c>, <c>DELETE</c>, <c>MERGE</c>,
+    /// <c>DROP VIEW</c>, <c>COPY</c> or <c>VACUUM</c>.
     /// </summary>
     [Id(0)]
     public string Command { get; init; } = "";
@@ -15,11 +15,11 @@ public sealed record SqlStatementResult
     [Id(1)]
     public string Message { get; init; } = "";
 
-    /// <summary>Gets the number of rows written, or null if the statement does not write rows.</summary>
+    /// <summary>Gets the number of rows written, changed or deleted, or null for another kind of statement.</summary>
     [Id(2)]
     public long? Rows { get; init; }
 
-    /// <summary>Gets the table version that <c>CREATE TABLE</c> or <c>INSERT</c> committed, or null.</summary>
+    /// <summary>Gets the table version that the statement committed, or null.</summary>
     [Id(3)]
     public long? Version { get; init; }
 

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using Cluster.Shared;
 
 namespace Cluster.Sql.Protocol;
 
@@ -42,7 +44,31 @@ internal sealed record PinnedFile(long Length, DateTimeOffset Modified, string V
 /// <param name="Columns">All its columns.</param>
 /// <param name="Partitions">The columns whose values are in the log instead of the files.</param>
 /// <param name="Files">Its files.</param>
-internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[] Partitions, PinnedTableFile[] Files);
+internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[] Partitions, PinnedTableFile[] Files)
+{
+    /// <summary>The column that identifies a row of a table that is being changed: its file's number, followed by its own.</summary>
+    public const string Position = "cluster position";
+
+    public const int RowBits = 40;
+
+    /// <summary>With column mapping, the name and type of each column in the files.</summary>
+    public ResultColumn[]? Stored { get; init; }
+
+    /// <summary>If the table identifies its columns by ID, the stored name for each ID.</summary>
+    public Dictionary<int, string>? FieldIds { get; init; }
+
+    /// <summary>Whether release 0.3.0 reads the table correctly.</summary>
+    internal bool IsPlain => Stored is null && Array.TrueForAll(Files, file => file is { FirstPosition: null, Deleted: null });
+}
 
 /// <summary>A file of a table: its store path, its number of rows if known, and its value for each partition column.</summary>
-internal sealed record PinnedTableFile(string Path, long? Rows, string?[] Partition);
+internal sealed record PinnedTableFile(string Path, long? Rows, string?[] Partition)
+{
+    /// <summary>See <see cref="PinnedTable.Position"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? FirstPosition { get; init; }
+
+    /// <summary>The file's deletion vector, see <see cref="DeletedRows"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Deleted { get; init; }
+}

@@ -46,8 +46,8 @@ internal sealed record QueryName(TextRange? Place, IReadOnlyList<string> Paths)
 /// <summary>A range of characters in a query.</summary>
 internal sealed record TextRange(int Start, int Length);
 
-/// <summary><c>AT (VERSION => n)</c>.</summary>
-internal sealed record VersionClause(TextRange Place, long Version);
+/// <summary><c>AT (VERSION => n)</c>, or <c>AT (TIMESTAMP => expression)</c>.</summary>
+internal sealed record VersionClause(TextRange Place, long? Version, string? Time = null);
 
 /// <summary>A test of a column, with the value as <see cref="SqlValues"/> writes it, or a combination of such tests.</summary>
 internal sealed record RowFilter(FilterKind Kind, string? Column = null, byte[]? Value = null, IReadOnlyList<RowFilter>? Parts = null);

@@ -5,7 +5,10 @@ internal sealed record QueryOutput
 {
     public const string Parquet = "parquet";
     public const int MaxPartitions = 10_000;
-    public const long DefaultFileBytes = 128_000_000;
+    public const long DefaultFileBytes = MaxFileBytes / 2;
+
+    /// <summary>Changing a row rewrites its file, so a larger one is divided.</summary>
+    public const long MaxFileBytes = 128_000_000;
 
     /// <summary>The folder that the worker creates, with the complete files. It is on the file system of the worker's own folder.</summary>
     public string Folder { get; init; } = "";

@@ -133,9 +133,13 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
             await table.Store.DeleteAsync($"{table.Log.Root}_delta_log/{version:D20}.json", Token);
     }
 
-    private async Task<JsonElement> RefereeAsync(TableSilos cluster, string function, object? argument = null) => await Python.RunAsync(
+    private Task<JsonElement> RefereeAsync(TableSilos cluster, string function, object? argument = null) =>
+        RunRefereeAsync(cluster, Name, function, argument);
+
+    internal static async Task<JsonElement> RunRefereeAsync(
+        TableSilos cluster, string table, string function, object? argument = null) => await Python.RunAsync(
         await File.ReadAllTextAsync(Path.Combine(Repository.Root, "tests/Cluster.Tests/Tables/delta_referee.py"), Token),
-        function, cluster.UrlOf(Name), JsonSerializer.Serialize(cluster.Settings), JsonSerializer.Serialize(argument, Json));
+        function, cluster.UrlOf(table), JsonSerializer.Serialize(cluster.Settings), JsonSerializer.Serialize(argument, Json));
 
     internal sealed record Sample(
         long Id, string? Text = null, bool? Flag = null, sbyte? Small = null, float? Ratio = null, double? Real = null,

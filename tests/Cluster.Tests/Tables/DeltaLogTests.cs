@@ -6,7 +6,7 @@ namespace Cluster.Tests.Tables;
 public sealed class DeltaLogTests(TableSilos silos) : TableTest
 {
     [Theory]
-    [InlineData("""{"protocol":{"minReaderVersion":3,"minWriterVersion":7,"readerFeatures":["deletionVectors"]}}""", "deletionVectors")]
+    [InlineData("""{"protocol":{"minReaderVersion":3,"minWriterVersion":7,"readerFeatures":["catalogManaged"]}}""", "catalogManaged")]
     [InlineData("""{"protocol":{"minReaderVersion":4,"minWriterVersion":7}}""", "reader version 4")]
     [InlineData("""{"add":{"path":"%2E%2E/other/a.parquet","size":1}}""", "outside its folder")]
     [InlineData("""{"remove":{"path":"file:/tmp/a.parquet"}}""", "outside its folder")]

@@ -30,7 +30,9 @@ internal sealed class TableCut(CatalogStorage catalog, DeltaTables tables, FileS
     public static async Task<IEnumerable<BackupContent.TableCopy>> ListAsync(TableSnapshot table, CancellationToken cancellationToken)
     {
         var folder = await TableFolder.ListAsync(table.Log, cancellationToken);
-        var needed = await table.LocateAsync(table.Files, cancellationToken);
+        var vectors = table.Files.Select(file => file.Deleted?.FindPath()).OfType<string>().Distinct()
+            .Select(path => table.Files[0] with { Path = path });
+        var needed = await table.LocateAsync([.. table.Files, .. vectors], cancellationToken);
         var log = table.Log.Through(table.Version, folder.LogFiles).ToList();
         if (!log.Exists(file => file.Key == table.State.Source!.Key))
             throw StoreException.Changed(table.Store.PathOf(table.State.Source!.Key));

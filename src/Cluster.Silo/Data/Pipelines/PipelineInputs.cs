@@ -50,6 +50,7 @@ internal static class PipelineInputs
                 {
                     Sources = (known?.Sources ?? 0) | (1u << source),
                     PartitionValues = file.PartitionValues ?? known?.PartitionValues,
+                    Deletions = known?.Deletions?.Concat(file.Deletions?.AsEnumerable() ?? []).ToDictionary() ?? file.Deletions,
                 };
             }
         }

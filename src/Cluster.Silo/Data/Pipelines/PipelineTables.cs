@@ -1,9 +1,11 @@
+using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
+using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
@@ -11,7 +13,9 @@ using Cluster.Sql;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Plans the table reads and writes of pipelines, and commits the writes.</summary>
-internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules)
+internal sealed class PipelineTables(
+    TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules, IClusterMembershipService membership,
+    IClusterManifestProvider manifests)
 {
     /// <exception cref="AccessDeniedException">The job writes a table that the calling program may not write.</exception>
     public async Task CheckCallerAsync(JobSpec spec, CancellationToken cancellationToken)
@@ -36,14 +40,14 @@ internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, F
             var (write, written) = TableTarget.Of(plan) is { } target
                 ? await BeginAsync(target, RecordOf(code.Root), cancellationToken)
                 : default;
-            var pinned = new Dictionary<(string, long?), (TableSchema, InputFile[])>();
+            var pinned = new Dictionary<(string, long?), TableSnapshot>();
             var (schemas, files) = (new Dictionary<int, TableSchema>(), new Dictionary<int, InputFile[]>());
             foreach (var (source, (_, settings)) in plan.Root.Sources().Index().Where(source => source.Item.Settings.Table is not null))
             {
                 var key = (settings.Table!.ToUpperInvariant(), settings.Version);
-                (schemas[source], files[source]) = pinned.TryGetValue(key, out var known)
-                    ? known
-                    : pinned[key] = await PinAsync(settings.Table, settings.Version, cancellationToken);
+                var table = pinned[key] = pinned.GetValueOrDefault(key)
+                    ?? await catalog.ReadAsync(settings.Table, settings.Version, cancellationToken);
+                (schemas[source], files[source]) = (table.Schema, await PinAsync(table, source, cancellationToken));
                 TableBinding.Check(settings.Table, schemas[source], RecordOf(code.Sources[source]));
             }
 
@@ -109,13 +113,27 @@ internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, F
         return (write, TableRecords.SchemaFor(record, target.PartitionBy, mode == WriteMode.Append ? write.Schema : null));
     }
 
-    private async Task<(TableSchema, InputFile[])> PinAsync(string name, long? version, CancellationToken cancellationToken)
+    private async Task<InputFile[]> PinAsync(TableSnapshot table, int source, CancellationToken cancellationToken)
     {
-        var table = await catalog.ReadAsync(name, version, cancellationToken);
+        if ((table.State.ColumnMapping is not null || table.Files.Any(file => file.Deleted is not null))
+            && !PackingSilos.AreAll(membership.CurrentSnapshot.Members.Values.Where(IsActive), manifests.Current))
+        {
+            throw new TableException($"The table at {table.Location} has deletion vectors or column mapping, which a silo of an earlier "
+                + "release would misread. Upgrade all silos, or use ReadSql.");
+        }
+
         var inputs = new StoreInputs(stores, cancellationToken);
-        var files = (await table.LocateAsync(table.Files, cancellationToken)).Zip(
-            table.Files,
-            (stored, file) => inputs.InputOf(table.Store, stored) with { IsParquet = true, PartitionValues = file.PartitionValues });
-        return (table.Schema, files.ToArray());
+        var located = await table.LocateAsync(table.Files, cancellationToken);
+        return [.. located.Zip(table.Files, (stored, file) => inputs.InputOf(table.Store, stored) with
+        {
+            IsParquet = true,
+            PartitionValues = file.PartitionValues,
+            Deletions = file.Deleted is null ? null : new Dictionary<int, string>
+            {
+                [source] = JsonSerializer.Serialize(KeyValuePair.Create(table.Location, file.Deleted)),
+            },
+        })];
+
+        static bool IsActive(ClusterMember silo) => silo.Status == SiloStatus.Active;
     }
 }

@@ -58,7 +58,10 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
             TextNode => new LineRecordReader((Receiver<string>)(object)next),
             CsvNode<T> => new CsvReader<T>(next, source.Settings.Csv!, maxLineBytes),
             ParquetNode<T> => new ParquetRecords<T>(next),
-            TableNode<T> => new ParquetRecords<T>(next, tables?.BindingOf(code.IndexOf(source))),
+            TableNode<T> => new ParquetRecords<T>(next, tables?.BindingOf(code.IndexOf(source)))
+            {
+                DeletedIn = file => tables?.DeletedIn(file, code.IndexOf(source)),
+            },
             JsonNode<T> => new JsonReader<T>(next, maxLineBytes),
             _ => throw new InvalidOperationException($"No reader is known for {source.GetType().Name}."),
         }));

@@ -37,8 +37,7 @@ internal sealed class TableBinding(TableSchema schema)
                 ?? throw new ParquetValueException(column.Name, $"the partition value '{text}' cannot be read. Use ReadSql.");
             property.Use(FieldOf(column, value), value is string letters ? letters.AsMemory() : value);
         }
-        else if (!schema.IsPartition(column) && column.Type != "void"
-            && stored.Fields.FirstOrDefault(field => field.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)) is { } field)
+        else if (!schema.IsPartition(column) && column.Type != "void" && Find(column, stored) is { } field)
         {
             property.Use((DataField)field);
         }
@@ -47,6 +46,16 @@ internal sealed class TableBinding(TableSchema schema)
             // A partition of nulls, a void column, or a column that was added after the file was written.
             property.UseNull(column.Name);
         }
+    }
+
+    private static Field? Find(TableColumn column, ParquetSchema stored)
+    {
+        var name = column.StoredName ?? column.Name;
+        var named = stored.Fields.FirstOrDefault(field => field.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var numbered = stored.Fields.FirstOrDefault(field => field.SchemaElement?.FieldId == column.FieldId);
+        return column.FieldId is null || ReferenceEquals(named, numbered) || (numbered is null && named?.SchemaElement?.FieldId is null)
+            ? named
+            : throw new ParquetValueException(column.Name, "the name and the ID that the log gives are those of two columns. Use ReadSql.");
     }
 
     private static DataField FieldOf(TableColumn column, object value) => TableTypes.AsDecimal(column.Type) is var (precision, scale)

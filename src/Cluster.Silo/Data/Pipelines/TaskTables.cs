@@ -1,7 +1,10 @@
 using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 using Cluster.Silo.Tables;
 
@@ -15,6 +18,24 @@ internal sealed class TaskTables(HostedJob job, CancellationToken cancellationTo
     public JobModels Models => job.Models;
 
     public BindColumn BindingOf(int source) => new TableBinding(job.Tables.Read[source]).Bind;
+
+    /// <summary>Reads the deletion vector that a source has for a file, or returns null.</summary>
+    public DeletedRows? DeletedIn(InputFile file, int source)
+    {
+        if (file.Deletions?.GetValueOrDefault(source) is not { } json)
+            return null;
+
+        try
+        {
+            var (location, vector) = JsonSerializer.Deserialize<KeyValuePair<string, DeletionVector>>(json);
+            var (store, root) = job.Services.Stores.Resolve($"{location}/");
+            return new(Task.Run(() => vector.ReadAsync(new(store, root), cancellationToken)).GetAwaiter().GetResult());
+        }
+        catch (Exception e) when (e is TableException or IOException)
+        {
+            throw new InputException(e.Message, e);
+        }
+    }
 
     public TableWriter<T> CreateWriter<T>()
     {

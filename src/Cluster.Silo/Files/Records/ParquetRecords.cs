@@ -1,6 +1,7 @@
 using System.Linq.Expressions;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Shared;
 using Parquet;
 using Parquet.Schema;
 
@@ -30,6 +31,9 @@ internal sealed class ParquetRecords<T> : RecordReader
             .Compile();
     }
 
+    /// <summary>Returns the rows of a file to skip, or null.</summary>
+    public Func<InputFile, DeletedRows?>? DeletedIn { get; init; }
+
     public override void Begin(FileRange range) => _range = range;
 
     public override void Read(ReadOnlySpan<byte> lines) => throw new InvalidOperationException("A Parquet file has no lines.");
@@ -54,12 +58,13 @@ internal sealed class ParquetRecords<T> : RecordReader
             }
         }
 
+        var deleted = DeletedIn?.Invoke(_range.File);
         long before = 0;
         for (var i = 0; i < file.RowGroupCount; i++)
         {
             using var group = file.OpenRowGroupReader(i);
             if (ParquetFiles.StartOf(group.RowGroup.Columns[0].MetaData!) is var start && start >= _range.Start && start < _range.End)
-                ReadGroup(group, before, cancellationToken);
+                ReadGroup(group, before, deleted, cancellationToken);
 
             before += group.RowCount;
         }
@@ -67,7 +72,7 @@ internal sealed class ParquetRecords<T> : RecordReader
 
     public override void Complete() => _next.Complete();
 
-    private void ReadGroup(ParquetRowGroupReader group, long before, CancellationToken cancellationToken)
+    private void ReadGroup(ParquetRowGroupReader group, long before, DeletedRows? deleted, CancellationToken cancellationToken)
     {
         foreach (var property in _properties)
         {
@@ -88,6 +93,9 @@ internal sealed class ParquetRecords<T> : RecordReader
 
         for (_row.Index = 0; _row.Index < group.RowCount; _row.Index++)
         {
+            if (deleted?.Contains(before + _row.Index) == true)
+                continue;
+
             T record;
             try
             {

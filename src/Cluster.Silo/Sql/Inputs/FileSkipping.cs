@@ -7,11 +7,11 @@ namespace Cluster.Silo.Sql.Inputs;
 /// <summary>Uses partition values and statistics to find the files of a table that may have rows matching a filter.</summary>
 internal static class FileSkipping
 {
-    /// <summary>Returns the files that at least one of the filters does not rule out.</summary>
-    public static List<TableFile> Keep(TableSnapshot table, IEnumerable<RowFilter?> filters)
+    /// <summary>Returns a test for the files that at least one of the filters does not rule out.</summary>
+    public static Func<TableFile, bool> MayMatch(TableSchema schema, IEnumerable<RowFilter?> filters)
     {
-        var tests = filters.Select(filter => Compile(filter, table.Schema)).ToList();
-        return [.. table.Files.Select(file => new Ranges(file)).Where(file => tests.Exists(test => test(file))).Select(file => file.File)];
+        var tests = filters.Select(filter => Compile(filter, schema)).ToList();
+        return file => new Ranges(file) is var ranges && tests.Exists(test => test(ranges));
     }
 
     private static Predicate<Ranges> Compile(RowFilter? filter, TableSchema schema)
@@ -76,8 +76,6 @@ internal static class FileSkipping
     private sealed class Ranges(TableFile file)
     {
         private readonly Dictionary<string, ColumnRange> _known = [];
-
-        public TableFile File => file;
 
         public ColumnRange Of(TableColumn column) =>
             _known.TryGetValue(column.Name, out var range) ? range : _known[column.Name] = file.RangeOf(column);

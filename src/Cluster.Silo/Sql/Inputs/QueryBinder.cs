@@ -45,12 +45,31 @@ internal sealed class QueryBinder
         (_listing, _tables) = (new StoreListing(stores, _inputs), new TableInputs(logs));
     }
 
+    /// <summary>Evaluates an expression for a point in time.</summary>
+    /// <exception cref="TableException">It has no such value.</exception>
+    public static async Task<DateTimeOffset> TimeOfAsync(QueryWorkers workers, SqlQuestion expression, CancellationToken cancellationToken)
+    {
+        var question = new SqlQuestion($"SELECT epoch_ms((\n{expression.Text}\n)::TIMESTAMPTZ)", expression.Parameters, "", 1);
+        var answer = await workers.RunAsync(question with { Inputs = new() }, cancellationToken).ConfigureAwait(false);
+        return answer.Table is { } table && SqlTable.Read(table).Rows is [[long milliseconds]]
+            ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
+            : throw new TableException($"{expression.Text} is not a time such as '2026-01-31 12:00:00'. {answer.Error?.Split('\n')[0]}");
+    }
+
+    /// <summary>Binds the query as part of a statement that changes a table.</summary>
+    public QueryBinder For(ChangeTarget? target)
+    {
+        _tables.Target = target;
+        return this;
+    }
+
     /// <summary>Resolves the names that a worker has reported for a query.</summary>
     /// <exception cref="TableException">A table or view cannot be read in this way.</exception>
     /// <exception cref="StoreException">A path has no files, or a store has failed.</exception>
     /// <exception cref="ClusterException">A stream's view cannot be read.</exception>
     public async Task<BoundQuery> BindAsync(SqlQuestion question, WorkerFrame names, CancellationToken cancellationToken)
     {
+        _tables.TimeOf = time => TimeOfAsync(_workers, question with { Text = time }, cancellationToken);
         var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
         _listing.CheckNames();
         var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
@@ -140,6 +159,7 @@ internal sealed class QueryBinder
 
     private async Task<CatalogEntry?> FindAsync(string? name, CancellationToken cancellationToken) => name is null
         ? null
+        : name == ChangeTarget.Name && _tables.Target is { } target ? new(name, target.Table.Location, null, IsManaged: false)
         : (_entries ??= await _catalog.ListAsync(cancellationToken).ConfigureAwait(false))
             .FirstOrDefault(entry => entry.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 

@@ -13,10 +13,27 @@ internal sealed class TableInputs(DeltaTables logs)
 
     public bool IsEmpty => _uses.Count == 0;
 
+    public ChangeTarget? Target { get; set; }
+
+    /// <summary>Evaluates the expression of <c>AT (TIMESTAMP => ...)</c>.</summary>
+    public Func<string, Task<DateTimeOffset>>? TimeOf { get; set; }
+
     /// <summary>Notes a use of a table, and returns its name for the query. A renamed table is called name@version.</summary>
     public async Task<string> AddAsync(CatalogEntry entry, QueryName use, bool renames, CancellationToken cancellationToken)
     {
         var key = (entry.Name, use.At?.Version);
+        if (use.At is null && entry.Location == Target?.Table.Location)
+        {
+            _snapshots[key] = Target!.Table;
+            Target.Reads.Add(use.Filter);
+        }
+        else if (use.At?.Time is { } time)
+        {
+            var newest = await logs.ReadAsync(entry.Location!, null, cancellationToken).ConfigureAwait(false);
+            key.Version = await TableHistory.VersionAtAsync(newest, await TimeOf!(time).ConfigureAwait(false), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
         if (!_snapshots.TryGetValue(key, out var table))
             table = _snapshots[key] = await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
 
@@ -31,9 +48,12 @@ internal sealed class TableInputs(DeltaTables logs)
         var notes = new List<string>();
         foreach (var uses in _uses.GroupBy(use => use.Name))
         {
-            var (table, name) = (uses.First().Table, uses.Key.Split('@')[0]);
-            var files = FileSkipping.Keep(table, uses.Where(use => !use.Use.IsDescribed).Select(use => use.Use.Filter));
-            var pinned = await PinAsync(name, table, files, listing, cancellationToken).ConfigureAwait(false);
+            var target = uses.Key == ChangeTarget.Name ? Target : null;
+            var (table, name) = (uses.First().Table, target?.TableName ?? uses.Key.Split('@')[0]);
+            var filters = uses.Where(use => !use.Use.IsDescribed).Select(use => use.Use.Filter);
+            var files = (target?.Files ?? table.Files).Where(FileSkipping.MayMatch(table.Schema, filters)).ToList();
+            var pinned = await (target?.PinAsync(files, listing, cancellationToken)
+                ?? PinAsync(name, table, files, listing, cancellationToken)).ConfigureAwait(false);
             inputs.Tables.Add(pinned with { Name = uses.Key });
             notes.Add(string.Create(
                 CultureInfo.InvariantCulture,
@@ -48,18 +68,28 @@ internal sealed class TableInputs(DeltaTables logs)
         string name, TableSnapshot table, IReadOnlyList<TableFile> files, StoreListing listing, CancellationToken cancellationToken)
     {
         var partitions = table.Schema.PartitionColumns.Select(column => table.Schema.Find(column)!).ToList();
-        if (partitions.Find(column => column.Type == "binary") is { } binary)
-        {
-            throw new TableException($"The table {name} is partitioned by the binary column {binary.Name}, which writers encode in "
-                + "different ways. Rewrite it with other partition columns.");
-        }
-
         var stored = await table.LocateAsync(files, cancellationToken).ConfigureAwait(false);
+        var pinned = files.Zip(stored, (file, found) => new PinnedTableFile(listing.Pin(table.Store, found), file.Rows, Partition(file)))
+            .ToArray();
+        await Parallel.ForEachAsync(
+            files.Index().Where(file => file.Item.Deleted is not null),
+            new ParallelOptions { MaxDegreeOfParallelism = DeltaLog.Parallelism, CancellationToken = cancellationToken },
+            async (file, stop) => pinned[file.Index] = pinned[file.Index] with
+            {
+                Deleted = await file.Item.Deleted!.ReadAsync(table.Log, stop).ConfigureAwait(false),
+            }).ConfigureAwait(false);
+        var mapping = table.State.ColumnMapping;
         return new PinnedTable(
             name,
             [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))],
             [.. partitions.Select(column => column.Name)],
-            [.. files.Zip(stored, (file, found) => new PinnedTableFile(listing.Pin(table.Store, found), file.Rows, Partition(file)))]);
+            pinned)
+        {
+            Stored = mapping is null ? null : [.. table.Schema.Columns.Select(column =>
+                new ResultColumn(column.StoredName!, TableTypes.ToSql(column.Type, column.Name, isMapped: true)))],
+            FieldIds = mapping != "id" ? null : TableTypes.FieldsIn(table.State.Metadata!.SchemaString!, isMapped: true)
+                .DistinctBy(field => field.FieldId).ToDictionary(field => field.FieldId ?? -1, field => field.StoredName!),
+        };
 
         string?[] Partition(TableFile file) => [.. table.Schema.PartitionColumns.Select(column => file.PartitionValues[column])];
     }

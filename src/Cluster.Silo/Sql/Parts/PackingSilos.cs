@@ -2,7 +2,10 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Advertises in the silo's manifest that its workers support packed rows. Releases before 0.4 lack the property.</summary>
+/// <summary>
+/// Advertises in the silo's manifest that it supports packed rows, rewrites of files, deletion vectors and column mapping. Releases before
+/// 0.4 lack the property.
+/// </summary>
 internal sealed class PackingSilos : IGrainPropertiesProvider
 {
     private const string Property = "cluster-packed-rows-1";

@@ -110,10 +110,14 @@ internal sealed class SqlPartHost(
         var start = time.GetTimestamp();
         try
         {
-            var (rows, error) = part.Write is { } write
-                ? await JsonSerializer.Deserialize<PartWrite>(write)!.RunAsync(WriteAsync, stores, stop)
+            var write = part.Write is null ? null : JsonSerializer.Deserialize<PartWrite>(part.Write);
+            var (rows, error) = write is not null
+                ? await write.RunAsync(WriteAsync, stores, stop)
                 : await workers.UseAsync(part.Unpack(), StoreAsync, message => (null, message), stop);
-            var few = rows is { Bytes: [<= FewBytes] } ? await rows.ReadAsync(0, 0) : null;
+            byte[]? few = rows is { Bytes: [var length] } && (length <= FewBytes || write?.Inputs is not null) ? [] : null;
+            while (few is not null && few.Length < rows!.Bytes[0])
+                few = [.. few, .. await rows.ReadAsync(0, few.Length)];
+
             return new Outcome(new SqlPartAnswer(rows?.Bytes ?? [], few, error, null, time.GetElapsedTime(start)), rows);
         }
         catch (RowsLostException lost)
@@ -126,7 +130,7 @@ internal sealed class SqlPartHost(
 
         async Task<(HeldRows? Rows, string? Error)> StoreAsync(QueryWorker worker, WorkerRequest request, CancellationToken ending)
         {
-            var frame = await AskAsync(part, worker, request with { StoreAs = part.Columns }, ending);
+            var frame = await AskAsync(part, worker, request with { IsTree = true, StoreAs = part.Columns }, ending);
             return frame.Kind == WorkerFrameKind.Stored
                 ? (HeldRows.Take(frame.Content), null)
                 : (null, Encoding.UTF8.GetString(frame.Content));
@@ -139,7 +143,6 @@ internal sealed class SqlPartHost(
         var frame = await worker.AskAsync(
             request with
             {
-                IsTree = true,
                 StoreBytes = part.GivesResult ? Math.Min(request.MaxResultBytes, request.SpillBytes) : request.SpillBytes,
                 Slice = part.Slice,
                 Threads = Math.Max(1, request.Threads / part.Neighbours),

@@ -92,6 +92,15 @@ internal sealed class CatalogStatements(
             : throw new SqlFailedException($"There is no {subject}. SHOW TABLES lists the tables and views.");
     }
 
+    public async Task<SqlStatementResult> RenameAsync(RenameTable rename, StatementAttempt attempt, CancellationToken stop)
+    {
+        CheckAccess(rename.Name, (await catalog.FindAsync(rename.Name, stop).ConfigureAwait(false))?.Location, attempt);
+        CheckAccess(rename.NewName, null, attempt);
+        await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
+        await catalog.RenameAsync(rename.Name, rename.NewName, attempt.OperationId, Recheck(attempt), stop).ConfigureAwait(false);
+        return new SqlStatementResult { Message = $"Renamed {rename.Name} to {rename.NewName}. Views and streams still use the old name." };
+    }
+
     /// <summary>Checks the access rules for a table's folder. A name without one counts as the folder that a table would get.</summary>
     /// <exception cref="AccessDeniedException">The program may not write there.</exception>
     public void CheckAccess(string name, string? location, StatementAttempt attempt)

@@ -114,7 +114,8 @@ internal sealed class FileStatements(
         StagingFolder staging, SqlQuestion query, QueryOutput output, StatementAttempt attempt, CancellationToken stop)
     {
         var shared = new SharedFileWrite(output, staging);
-        var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, stop), query, output, attempt).ConfigureAwait(false);
+        var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, null, stop), query, output, attempt)
+            .ConfigureAwait(false);
         return rows.Files[0];
     }
 }

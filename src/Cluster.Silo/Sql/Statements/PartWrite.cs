@@ -17,6 +17,9 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
     /// <summary>Where the part uploads its files; null for a piece of a single file.</summary>
     public TableDestination? Table { get; init; }
 
+    /// <summary>The inputs of a part that rewrites files. Its query is then SQL text, and its report is always sent inline.</summary>
+    public QueryInputs? Inputs { get; init; }
+
     /// <summary>Writes the rows. Returns a <see cref="PartReport"/>, followed by the piece if the output is a single file.</summary>
     /// <param name="ask">Adapts the part's request, and gives it to a worker.</param>
     /// <param name="stores">This silo's stores.</param>
@@ -28,8 +31,14 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
         {
             using var staging = new StagingFolder();
             var output = JsonSerializer.Serialize(Output with { Folder = staging.Files });
-            var answer = QueryWorkers.Answer(
-                await ask(request => request with { Text = Query, Types = Types, Output = output }).ConfigureAwait(false));
+            var answer = QueryWorkers.Answer(await ask(request => request with
+            {
+                Text = Query,
+                IsTree = Inputs is null,
+                Inputs = Inputs ?? request.Inputs,
+                Types = Types,
+                Output = output,
+            }).ConfigureAwait(false));
             if (answer.Error is { } error)
                 return (null, error);
 
@@ -37,7 +46,7 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
             if (Table is not null)
             {
                 var upload = new TableUpload(stores, Table, Table.SchemaOf(report.Rows), staging, report.Rows.Files, partition: null);
-                await upload.RunAsync(() => Task.CompletedTask, stop).ConfigureAwait(false);
+                await upload.RunAsync(stop).ConfigureAwait(false);
                 report = new PartReport(report.Rows with { Files = [] }, upload.Files);
             }
 

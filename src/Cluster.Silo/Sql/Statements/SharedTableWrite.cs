@@ -37,23 +37,9 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
     /// <summary>Whether the files' total size is within the limit, and a single silo would have written fewer files.</summary>
     public bool HasSmallFiles(long maxBytes) => Files.Sum(file => file.Length) <= maxBytes && Files.Count > CountPartitions(Files);
 
-    /// <summary>Deletes the attempt's other files. VACUUM deletes those that arrive later, or that remain after a failure here.</summary>
-    public async Task DeleteExceptAsync(IReadOnlyList<TableFile> kept, CancellationToken stop)
-    {
-        if (_hasParts)
-            await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        async Task DeleteAsync()
-        {
-            var (store, root) = stores.Resolve($"{table.Location}/");
-
-            // Only names are compared: a file system that ignores case may list a partition's folder in another spelling.
-            var names = kept.Select(file => Path.GetFileName(file.Path)).ToHashSet();
-            var unused = (await store.ListAsync(root, stop).ConfigureAwait(false)).Select(file => file.Key)
-                .Where(key => TablePartitions.HasTag(key, table.Tag) && !names.Contains(Path.GetFileName(key)));
-            await Parallel.ForEachAsync(unused, stop, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
-        }
-    }
+    /// <summary>Deletes the files of lost and repeated parts.</summary>
+    public Task DeleteExceptAsync(IReadOnlyList<TableFile> kept, CancellationToken stop) =>
+        _hasParts ? table.DeleteExceptAsync(stores, kept, stop) : Task.CompletedTask;
 
     protected override PartWrite Adapt(PartWrite write, int index)
     {

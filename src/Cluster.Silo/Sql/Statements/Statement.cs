@@ -27,7 +27,15 @@ internal sealed record AttachTable(string Name, IfExists IfExists, string Locati
 
 internal sealed record CreateView(string Name, IfExists IfExists, SqlQuestion Query) : Statement("CREATE VIEW");
 
-internal sealed record InsertRows(string Name, SqlQuestion Query, QueryOutput Output) : Statement("INSERT");
+internal sealed record InsertRows(SqlQuestion Query, QueryOutput Output);
+
+/// <summary>Adds a column with the type of a query without rows.</summary>
+internal sealed record AddColumn(string Name, string Column, SqlQuestion Type, bool MayExist) : Statement("ALTER TABLE");
+
+internal sealed record RenameTable(string Name, string NewName) : Statement("ALTER TABLE");
+
+/// <summary>Has either a version, or an expression for a time.</summary>
+internal sealed record RestoreTable(string Name, long? Version, SqlQuestion? Time) : Statement("RESTORE");
 
 internal sealed record DropName(string Name, bool IsView, bool MayBeAbsent) : Statement(IsView ? "DROP VIEW" : "DROP TABLE");
 

@@ -23,7 +23,7 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
 
     public bool ReadsTables { get; private set; }
 
-    public SqlPlan? Plan { get; private set; }
+    public SqlPlan? Plan { get; set; }
 
     /// <summary>Completes, with the message for the client, when the attempt asks for its permit.</summary>
     public Task<StatementProgress> Prepared => _prepared.Task;
@@ -35,7 +35,7 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
     /// <summary>Waits until the client lets this attempt commit. Until then, the attempt must change nothing that readers see.</summary>
     public Task WaitForPermitAsync(bool isIdempotent, CancellationToken cancellationToken)
     {
-        _prepared.SetResult(new StatementProgress(Id) { IsIdempotent = isIdempotent });
+        _prepared.TrySetResult(new StatementProgress(Id) { IsIdempotent = isIdempotent });
         return _permit.Task.WaitAsync(cancellationToken);
     }
 

@@ -25,14 +25,16 @@ internal static class StatementParser
 
         var start = SqlToken.Verb(question.Text).Start;
         var with = reader.Until(() => reader.Next.Start >= start);
-        Statement statement = reader.Take("INSERT") ? Insert(reader, with)
-            : with.Length > 0 ? throw reader.Error(Unsupported(reader, "INSERT after WITH"))
+        Statement statement = new ChangeParser(reader, with).Parse() is { } change ? change
+            : with.Length > 0 ? throw Unknown(reader, "INSERT, UPDATE, DELETE or MERGE after WITH")
+            : reader.Take("ALTER") ? Alter(reader)
+            : reader.Take("RESTORE", "TABLE") || reader.Take("RESTORE") ? Restore(reader)
             : reader.Take("CREATE") ? Create(reader)
             : reader.Take("DROP") ? Drop(reader)
             : reader.Take("COPY") ? CopyParser.Parse(reader)
             : reader.Take("OPTIMIZE") ? new OptimizeTable(reader.TableName())
             : reader.Take("VACUUM") ? new VacuumTable(reader.TableName(), reader.Take("RETAIN") ? Retention(reader) : null)
-            : throw reader.Error(Unsupported(reader, "CREATE, INSERT, DROP, COPY, OPTIMIZE or VACUUM"));
+            : throw Unknown(reader, "CREATE, INSERT, UPDATE, DELETE, MERGE, TRUNCATE, ALTER, RESTORE, DROP, COPY, OPTIMIZE or VACUUM");
         reader.ExpectEnd();
         return statement;
     }
@@ -48,12 +50,8 @@ internal static class StatementParser
 
     private static SqlQuestion Rest(StatementReader reader) => reader.Query(reader.Until(() => false));
 
-    private static string Unsupported(StatementReader reader, string known) => reader.Next.Text.ToUpperInvariant() switch
-    {
-        ("UPDATE" or "DELETE" or "MERGE" or "ALTER" or "TRUNCATE") and var keyword =>
-            $"{keyword} is not supported. Write the table again instead: CREATE OR REPLACE TABLE t AS SELECT ... FROM t.",
-        _ => $"Expected {known}. Run a query with Sql.QueryAsync.",
-    };
+    private static SqlFailedException Unknown(StatementReader reader, string known) =>
+        reader.Error($"Expected {known}. Run a query with Sql.QueryAsync.");
 
     private static bool IsView(StatementReader reader, string verb) =>
         !reader.Take("TABLE") && (reader.Take("VIEW") ? true : throw (reader.IsAtEnd
@@ -126,28 +124,30 @@ internal static class StatementParser
             reader.Error($"{word.ToUpperInvariant()} is not supported. A column has a name, a type and optionally NOT NULL.");
     }
 
-    private static InsertRows Insert(StatementReader reader, string with)
+    private static Statement Alter(StatementReader reader)
     {
-        if (reader.Sees("OVERWRITE") || reader.Sees("OR"))
-            throw reader.Error("INSERT OVERWRITE and INSERT OR ... are not supported. Use INSERT INTO or CREATE OR REPLACE TABLE.");
-
-        reader.Expect("INTO");
+        reader.Expect("TABLE");
         var name = reader.TableName();
-        var byName = !reader.Take("BY", "POSITION") && reader.Take("BY", "NAME");
+        if (reader.Take("RENAME", "TO"))
+            return new RenameTable(name, reader.TableName());
 
-        // A query can begin with a parenthesis, too.
-        var names = !byName && reader.Sees("(") && reader.Peek(2).Text is "," or ")" ? reader.Names() : [];
-        var matching = byName ? ColumnMatching.ByName
-            : reader.Sees("VALUES") || reader.Sees("(", "VALUES") ? ColumnMatching.Values
-            : ColumnMatching.ByPosition;
-        var rows = reader.Until(() => reader.Sees("RETURNING") || reader.Sees("ON", "CONFLICT"));
+        if (!reader.Take("ADD", "COLUMN") && !reader.Take("ADD"))
+            throw reader.Error("This is not supported. ALTER TABLE can ADD COLUMN and RENAME TO. Otherwise, use CREATE OR REPLACE TABLE.");
 
-        // A query can have only one WITH clause of its own.
-        var isNested = SqlToken.Read(rows).FirstOrDefault(token => !token.Is("(")).Is("WITH");
-        var query = reader.Query(with.Length == 0 || rows.Length == 0 ? rows : isNested ? $"{with}\nFROM (\n{rows}\n)" : $"{with}\n{rows}");
-        return reader.IsAtEnd
-            ? new InsertRows(name, query, new QueryOutput { Names = names, Matching = matching })
-            : throw reader.Error("RETURNING and ON CONFLICT are not supported. INSERT only appends rows.");
+        var (mayExist, column, notNull) = (reader.Take("IF", "NOT", "EXISTS"), reader.Name(), new List<string>());
+        var type = ColumnType(reader, column, notNull);
+        return type.Length == 0 ? throw reader.Expected("a type")
+            : notNull.Count > 0 ? throw reader.Error("A new column is NULL in the existing rows. Remove NOT NULL.")
+            : new AddColumn(name, column, reader.Query($"SELECT CAST(NULL AS {type}) LIMIT 0"), mayExist);
+    }
+
+    private static RestoreTable Restore(StatementReader reader)
+    {
+        var name = reader.TableName();
+        _ = reader.Take("TO");
+        return reader.Take("VERSION", "AS", "OF") || reader.Take("VERSION") ? new(name, reader.Number(long.MaxValue), null)
+            : reader.Take("TIMESTAMP", "AS", "OF") || reader.Take("TIMESTAMP") ? new(name, null, Rest(reader))
+            : throw reader.Expected("TO VERSION or TO TIMESTAMP");
     }
 
     private static DropName Drop(StatementReader reader)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Shared;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
@@ -112,6 +113,17 @@ internal sealed class StatementReader
         var value = _values.GetValueOrDefault(Next.Text[1..]) as string ?? throw Error($"The parameter {Next.Text} needs a string value.");
         _unused.Remove(_tokens[_next++].Text[1..]);
         return value;
+    }
+
+    /// <summary>Reads a whole number from 0, or a parameter with one.</summary>
+    public long Number(long max)
+    {
+        var value = Next.Kind == SqlTokenKind.Parameter ? _values.GetValueOrDefault(Next.Text[1..]) : Next.Text;
+        if (!long.TryParse($"{value}", NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > max)
+            throw Expected(max == long.MaxValue ? "a whole number" : $"a whole number up to {max}");
+
+        _unused.Remove(_tokens[_next++].Text[1..]);
+        return number;
     }
 
     /// <summary>Returns the text up to the end, or up to the first place outside parentheses where <paramref name="stop"/> holds.</summary>

@@ -8,8 +8,8 @@ namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Runs an attempt at a statement, and reports how it ended.</summary>
 internal sealed class StatementRunner(
-    TableStatements tables, CatalogStatements catalog, FileStatements files, ILocalSiloDetails silo, TimeProvider time,
-    IStreamStatements? streams = null)
+    TableStatements tables, ChangeStatements changes, CatalogStatements catalog, FileStatements files, ILocalSiloDetails silo,
+    TimeProvider time, IStreamStatements? streams = null)
 {
     /// <summary>Formats a count for a message, such as "1,200 rows".</summary>
     public static string Count(long count, string noun) =>
@@ -44,7 +44,7 @@ internal sealed class StatementRunner(
     {
         var statement = StatementParser.Parse(attempt.Order.Question);
         var name = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name
-            ?? (statement is DropName { IsView: true } dropped ? dropped.Name : null);
+            ?? (statement as RenameTable)?.NewName ?? (statement is DropName { IsView: true } dropped ? dropped.Name : null);
         if (name is not null && streams is not null)
             await streams.ThrowIfStreamAsync(name, cancellationToken).ConfigureAwait(false);
 
@@ -58,7 +58,10 @@ internal sealed class StatementRunner(
                 attach.Name, attach.IfExists, attempt, () => catalog.AttachAsync(attach, attempt, cancellationToken), cancellationToken),
             CreateView view => catalog.UnlessKeptAsync(
                 view.Name, view.IfExists, attempt, () => catalog.CreateViewAsync(view, attempt, cancellationToken), cancellationToken),
-            InsertRows insert => tables.InsertAsync(insert, attempt, cancellationToken),
+            RowChange change => changes.ChangeAsync(change, attempt, cancellationToken),
+            AddColumn add => changes.AddColumnAsync(add, attempt, cancellationToken),
+            RestoreTable restore => changes.RestoreAsync(restore, attempt, cancellationToken),
+            RenameTable rename => catalog.RenameAsync(rename, attempt, cancellationToken),
             DropName drop => catalog.DropAsync(drop, attempt, cancellationToken),
             CopyRows copy => files.CopyAsync(copy, attempt, cancellationToken),
             OptimizeTable optimize => tables.OptimizeAsync(optimize, attempt, cancellationToken),

@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
 
@@ -16,6 +17,13 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
 
     public IReadOnlyList<string> NotNull { get; init; } = [];
 
+    public static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>
+        [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable))];
+
+    /// <summary>Adds the columns and partitions of an existing table to an output.</summary>
+    public QueryOutput Filling(QueryOutput output) =>
+        Schema is null ? output : output with { Into = Targets(Schema.Columns), PartitionBy = Schema.PartitionColumns };
+
     /// <exception cref="TableException">A new table cannot have the columns of these rows.</exception>
     public TableSchema SchemaOf(WrittenRows rows)
     {
@@ -26,6 +34,23 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
         var schema = new TableSchema([.. columns], PartitionBy);
         schema.Check();
         return schema with { PartitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)] };
+    }
+
+    /// <summary>Deletes the attempt's other files. VACUUM deletes those that arrive later, or that remain after a failure here.</summary>
+    public async Task DeleteExceptAsync(FileStores stores, IReadOnlyList<TableFile> kept, CancellationToken stop)
+    {
+        await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task DeleteAsync()
+        {
+            var (store, root) = stores.Resolve($"{Location}/");
+
+            // Only names are compared: a file system that ignores case may list a partition's folder in another spelling.
+            var names = kept.Select(file => Path.GetFileName(file.Path)).ToHashSet();
+            var unused = (await store.ListAsync(root, stop).ConfigureAwait(false)).Select(file => file.Key)
+                .Where(key => TablePartitions.HasTag(key, Tag) && !names.Contains(Path.GetFileName(key)));
+            await Parallel.ForEachAsync(unused, stop, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
+        }
     }
 
     private static string TypeOf(WrittenColumn column) => column.Type switch

@@ -22,27 +22,32 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, Vie
         return listed;
     }
 
-    /// <summary>Replaces SHOW TABLES and SHOW STREAMS by queries for the names, which DuckDB does not know.</summary>
+    /// <summary>Replaces the statements about tables and streams, which DuckDB does not know, by queries.</summary>
     public async Task<SqlQuestion> ExpandAsync(SqlQuestion question, CancellationToken cancellationToken)
     {
         var words = SqlToken.Read(question.Text).Where(token => !token.Is(";")).Take(4).Select(token => token.Text.ToUpperInvariant())
             .ToList();
-        if (words is ["SHOW", "STREAMS"] && streams is not null)
+        var expanding = words switch
         {
-            var list = await streams.ListAsync(cancellationToken).ConfigureAwait(false);
-            return question with { Text = list.Text, Parameters = list.ParameterBytes() };
-        }
+            ["SHOW", "STREAMS"] => streams?.ListAsync(cancellationToken),
+            ["SHOW", "TABLES"] or ["SHOW", "ALL", "TABLES"] => NamesAsync(cancellationToken),
+            ["SHOW", "CREATE", "TABLE" or "VIEW", ..] => TableDescriptions.DefinitionAsync(new(question), catalog, cancellationToken),
+            ["DESCRIBE" or "DESC", "HISTORY", not ".", ..] => TableDescriptions.HistoryAsync(new(question), catalog, cancellationToken),
+            _ => null,
+        };
+        return expanding is not null && await expanding.ConfigureAwait(false) is var query
+            ? question with { Text = query.Text, Parameters = query.ParameterBytes() }
+            : question;
+    }
 
-        if (words is not (["SHOW", "TABLES"] or ["SHOW", "ALL", "TABLES"]))
-            return question;
-
+    private async Task<SqlQuery> NamesAsync(CancellationToken cancellationToken)
+    {
         var entries = await EntriesAsync(cancellationToken).ConfigureAwait(false);
         var (names, locations) = (entries.ConvertAll(entry => entry.Name), entries.ConvertAll(entry => entry.Location ?? ""));
-        SqlQuery query = $"""
+        return $"""
             SELECT name, if(place = '', 'view', 'table') AS kind, nullif(place, '') AS location
             FROM (SELECT unnest({names}::VARCHAR[]) AS name, unnest({locations}::VARCHAR[]) AS place)
             """;
-        return question with { Text = query.Text, Parameters = query.ParameterBytes() };
     }
 
     private async Task<List<CatalogEntry>> EntriesAsync(CancellationToken stop) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
@@ -19,20 +20,10 @@ internal sealed class TableStatements(
         // The write begins before the query reads, so a replacement that reads its own table cannot miss a concurrent append.
         var mode = create.IfExists == IfExists.Replace ? WriteMode.Replace : WriteMode.Create;
         var write = await writes.BeginAsync(create.Name, mode, attempt.OperationId, create.Location, stop).ConfigureAwait(false);
-        var table = new TableDestination(write.Location, null) { PartitionBy = create.Output.PartitionBy, NotNull = create.NotNull };
-        var commit = await WriteAsync(write, create.Query, create.Output, table, attempt, stop).ConfigureAwait(false);
-        return Result(commit, $"{(commit.Version == 0 ? "Created" : "Replaced")} the table {write.Name} with {Count(commit.Rows, "row")}");
-    }
-
-    public async Task<SqlStatementResult> InsertAsync(InsertRows insert, StatementAttempt attempt, CancellationToken stop)
-    {
-        // Throws for a missing table or a view. An append alone would create the table.
-        await catalog.ReadAsync(insert.Name, null, stop).ConfigureAwait(false);
-        var write = await writes.BeginAsync(insert.Name, WriteMode.Append, attempt.OperationId, null, stop).ConfigureAwait(false);
-        var schema = write.Schema ?? throw new SqlFailedException($"The table {insert.Name} has just been dropped. Create it again.");
-        var output = insert.Output with { Into = Targets(schema.Columns), PartitionBy = schema.PartitionColumns };
-        var commit = await WriteAsync(write, insert.Query, output, new(write.Location, schema), attempt, stop).ConfigureAwait(false);
-        return Result(commit, $"Inserted {Count(commit.Rows, "row")} into {write.Name}");
+        names.CheckAccess(write.Name, write.Location, attempt);
+        var (version, rows) = write.Earlier ?? await WriteAsync(write, create, attempt, stop).ConfigureAwait(false);
+        var message = $"{(version == 0 ? "Created" : "Replaced")} the table {write.Name} with {Count(rows, "row")} (version {version}).";
+        return new() { Rows = rows, Version = version, Message = message };
     }
 
     /// <summary>Like VACUUM, this changes no rows, so it needs no permit and can be repeated.</summary>
@@ -58,48 +49,67 @@ internal sealed class TableStatements(
     public async Task<SqlStatementResult> VacuumAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
     {
         names.CheckAccess(vacuum.Name, (await catalog.FindAsync(vacuum.Name, stop).ConfigureAwait(false))?.Location, attempt);
-        var (files, bytes) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        var (files, bytes, unlisted) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        if (vacuum.Retention is not null && unlisted > 0)
+        {
+            attempt.Warnings.Add($"Kept {Count(unlisted, "data file")} that a running write or a stream's recent version may need. "
+                + "The files of a failed write can hold deleted rows. VACUUM deletes them after 7 days.");
+        }
+
         return new SqlStatementResult { Message = $"Deleted {Count(files, "unused file")} of {vacuum.Name} ({Count(bytes, "byte")})." };
     }
 
-    private static SqlStatementResult Result(TableCommit commit, string message) =>
-        new() { Rows = commit.Rows, Version = commit.Version, Message = $"{message} (version {commit.Version})." };
-
-    private static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>
-        [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable))];
-
-    private async Task<TableCommit> WriteAsync(
-        TableWrite write, SqlQuestion query, QueryOutput output, TableDestination table, StatementAttempt attempt, CancellationToken stop)
+    /// <summary>Writes a query's rows to data files in a table's folder, without committing them.</summary>
+    public async Task<(TableSchema Schema, IReadOnlyList<TableFile> Files)> UploadAsync(
+        SqlQuestion query, QueryOutput output, TableDestination table, StatementAttempt attempt, ChangeTarget? target,
+        CancellationToken stop)
     {
-        names.CheckAccess(write.Name, write.Location, attempt);
-        if (write.Earlier is { } earlier)
-            return earlier;
-
         using var staging = new StagingFolder();
-        output = output with { FileBytes = options.Value.FileBytes };
+        output = table.Filling(output with { FileBytes = options.Value.FileBytes });
         var shared = new SharedTableWrite(output, staging, stores, table);
-        TableSchema schema;
-        IReadOnlyList<TableFile> files;
         try
         {
-            var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, stop), query, output, attempt)
+            var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, target, stop), query, output, attempt)
                 .ConfigureAwait(false);
-            schema = table.SchemaOf(rows);
-            attempt.Warnings.AddRange(write.Mode == WriteMode.Append ? [] : schema.Warnings());
+            var schema = table.SchemaOf(rows);
+            attempt.Warnings.AddRange(table.Schema is null ? schema.Warnings() : []);
             var upload = new TableUpload(stores, table, schema, staging, rows.Files, partition: null);
-            files = shared.HasSmallFiles(options.Value.SmallOutputBytes)
+            var files = shared.HasSmallFiles(options.Value.SmallOutputBytes)
                 ? await MergePartsAsync(table with { Schema = schema }, shared.Files, attempt, stop).ConfigureAwait(false)
                 : [.. shared.Files, .. upload.Files];
             await shared.DeleteExceptAsync(files, stop).ConfigureAwait(false);
-            await upload.RunAsync(() => attempt.WaitForPermitAsync(isIdempotent: true, stop), stop).ConfigureAwait(false);
+            await upload.RunAsync(stop).ConfigureAwait(false);
+            return (schema, files);
         }
         catch
         {
             await shared.DeleteExceptAsync([], CancellationToken.None).ConfigureAwait(false);
             throw;
         }
+    }
 
-        return await writes.CommitAsync(write with { IsBlind = !attempt.ReadsTables }, schema, files, stop).ConfigureAwait(false);
+    private async Task<TableCommit> WriteAsync(TableWrite write, CreateTable create, StatementAttempt attempt, CancellationToken stop)
+    {
+        var table = new TableDestination(write.Location, null) { PartitionBy = create.Output.PartitionBy, NotNull = create.NotNull };
+        var (schema, files) = await UploadAsync(create.Query, create.Output, table, attempt, null, stop).ConfigureAwait(false);
+        if (write.Schema is { } old && ((old.PartitionColumns.Count > 0 && schema.PartitionColumns.Count == 0)
+            || old.Columns.Any(column => !column.IsNullable && schema.Find(column.Name)?.IsNullable == true)))
+        {
+            attempt.Warnings.Add($"The table {write.Name} has lost its partitions or NOT NULL. INSERT OVERWRITE keeps a table's "
+                + $"definition. To undo this, run RESTORE {write.Name} TO VERSION {write.ReadVersion}.");
+        }
+
+        try
+        {
+            await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            await table.DeleteExceptAsync(stores, [], CancellationToken.None).ConfigureAwait(false);
+            throw;
+        }
+
+        return await writes.CommitAsync(write, schema, files, stop).ConfigureAwait(false);
     }
 
     private async Task<IReadOnlyList<TableFile>> MergePartsAsync(
@@ -120,7 +130,7 @@ internal sealed class TableStatements(
         var (schema, store) = (table.Schema!, stores.Resolve(table.Location).Store);
         var output = new QueryOutput
         {
-            Into = Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))),
+            Into = TableDestination.Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))),
             Matching = ColumnMatching.KnownNames,
             PartitionBy = partition is null ? schema.PartitionColumns : [],
         };
@@ -129,7 +139,7 @@ internal sealed class TableStatements(
             query => workers.UseAsync(query, MergeAsync, error => new SqlAnswer(null, error), cancellationToken), attempt.Order.Question,
             output, attempt).ConfigureAwait(false);
         var upload = new TableUpload(stores, table, schema, staging, rows.Files, partition);
-        await upload.RunAsync(() => Task.CompletedTask, cancellationToken).ConfigureAwait(false);
+        await upload.RunAsync(cancellationToken).ConfigureAwait(false);
         return upload.Files;
 
         // The files bypass the cache, because nothing will read them again.

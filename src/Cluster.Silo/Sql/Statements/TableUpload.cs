@@ -21,13 +21,12 @@ internal sealed class TableUpload(
     public IReadOnlyList<TableFile> Files { get; } =
         [.. written.Select(file => Describe(file, staging.PathOf(file), table.Tag, schema, partition))];
 
-    /// <summary>Uploads the files and waits for <paramref name="beforeCommit"/>. If either fails, deletes the files again.</summary>
-    public async Task RunAsync(Func<Task> beforeCommit, CancellationToken stop)
+    /// <summary>Uploads the files. If that fails, deletes them again.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
         try
         {
             await ForEachAsync((store, key, path) => store.PutFileAsync(key, path, stop), stop).ConfigureAwait(false);
-            await beforeCommit().ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {

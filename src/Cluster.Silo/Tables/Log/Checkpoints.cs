@@ -13,7 +13,7 @@ internal static class Checkpoints
 
     public static async Task<byte[]> WriteAsync(IEnumerable<LogAction> actions, CancellationToken cancellationToken)
     {
-        var schema = Schema();
+        var schema = Schema(isRead: false);
         using var bytes = new MemoryStream();
         await using (var file = await ParquetWriter.CreateAsync(schema, bytes, cancellationToken: cancellationToken))
         {
@@ -45,28 +45,38 @@ internal static class Checkpoints
         for (var i = 0; i < file.RowGroupCount; i++)
         {
             using var group = file.OpenRowGroupReader(i);
-            var rows = await AssembleAsync(group, file.Schema.Fields, Schema().Fields, cancellationToken);
+            var rows = await AssembleAsync(group, file.Schema.Fields, Schema(isRead: true).Fields, cancellationToken);
             actions.AddRange(rows.Select(row => row.Deserialize<LogAction>(LogAction.Json)).OfType<LogAction>());
         }
 
         return actions;
     }
 
-    private static ParquetSchema Schema()
+    /// <summary>Cluster reads deletion vectors and sidecars, and writes no table that has them.</summary>
+    private static ParquetSchema Schema(bool isRead)
     {
         return new(
+        [
             new StructField("txn", Text("appId"), Long("version"), Long("lastUpdated")),
-            new StructField(
-                "add", Text("path"), Map("partitionValues"), Long("size"), Long("modificationTime"), Flag("dataChange"), Text("stats"),
-                Map("tags")),
-            new StructField(
-                "remove", Text("path"), Long("deletionTimestamp"), Flag("dataChange"), Map("partitionValues"), Long("size")),
+            File("add", Map("partitionValues"), Long("size"), Long("modificationTime"), Flag("dataChange"), Text("stats"), Map("tags")),
+            File("remove", Long("deletionTimestamp"), Flag("dataChange"), Map("partitionValues"), Long("size")),
+            .. IfRead("sidecar", Text("path")),
             new StructField(
                 "metaData", Text("id"), Text("name"), Text("description"), new StructField("format", Text("provider"), Map("options")),
                 Text("schemaString"), List("partitionColumns"), Long("createdTime"), Map("configuration")),
             new StructField(
                 "protocol", new DataField<int?>("minReaderVersion"), new DataField<int?>("minWriterVersion"), List("readerFeatures"),
-                List("writerFeatures")));
+                List("writerFeatures")),
+        ]);
+
+        StructField File(string name, params Field[] fields) => new(name,
+        [
+            Text("path"), .. fields,
+            .. IfRead(
+                "deletionVector", Text("storageType"), Text("pathOrInlineDv"), Long("offset"), Long("sizeInBytes"), Long("cardinality")),
+        ]);
+
+        Field[] IfRead(string name, params Field[] fields) => isRead ? [new StructField(name, fields)] : [];
 
         static DataField Text(string name) => new(name, typeof(string), isNullable: true);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -13,6 +14,7 @@ namespace Cluster.Silo.Tables;
 internal sealed partial class DeltaLog(FileStore store, string root)
 {
     public const string Folder = "_delta_log/";
+    public const string Sidecars = $"{Folder}_sidecars/";
 
     /// <summary>The maximum number of concurrent requests to the store.</summary>
     public const int Parallelism = 16;
@@ -32,18 +34,30 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     private string HintKey => $"{root}{Folder}_last_checkpoint";
 
     /// <summary>Replays the log up to a version, or to its end if that comes first. Without a log, the version is -1.</summary>
-    public async Task<LogState> ReadAsync(LogState? known, long version, CancellationToken cancellationToken)
+    public Task<LogState> ReadAsync(LogState? known, long version, CancellationToken cancellationToken) => RepeatIfChangedAsync(async () =>
     {
         var state = known?.Version <= version ? await AdvanceAsync(known, version, cancellationToken) : null;
         if (state is null && await FindHintedAsync(version, cancellationToken) is { } checkpoint)
             state = await AdvanceAsync(await ApplyAsync(new(), [checkpoint], cancellationToken), version, cancellationToken);
 
         return state ?? await ReplayAsync(version, cancellationToken);
-    }
+    });
 
     /// <summary>The actions of a commit, or none if it was cleaned up.</summary>
-    public async Task<IReadOnlyList<LogAction>> ReadCommitAsync(long version, CancellationToken cancellationToken) =>
-        await FindAsync(CommitKey(version), cancellationToken) is { } commit ? await ReadAsync(commit, cancellationToken) : [];
+    public Task<IReadOnlyList<LogAction>> ReadCommitAsync(long version, CancellationToken cancellationToken) => RepeatIfChangedAsync(
+        async () => await FindAsync(CommitKey(version), cancellationToken) is { } commit ? await ReadAsync(commit, cancellationToken) : []);
+
+    public async IAsyncEnumerable<(long Version, IReadOnlyList<LogAction> Actions)> ReadCommitsAsync(
+        long first, long last, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var versions in (first > last ? [] : Enumerable.Sequence(first, last, 1)).Chunk(Parallelism))
+        {
+            foreach (var commit in versions.Zip(await Task.WhenAll(versions.Select(one => ReadCommitAsync(one, cancellationToken)))))
+                yield return commit;
+        }
+    }
+
+    public string CommitKey(long version) => $"{root}{Folder}{version:D20}.json";
 
     /// <summary>Creates a version. Returns false if another writer has already committed it.</summary>
     public Task<bool> TryCommitAsync(long version, IEnumerable<LogAction> actions, CancellationToken cancellationToken)
@@ -67,36 +81,43 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     public IEnumerable<StoredFile> ExpiredAmong(IEnumerable<StoredFile> listed, DateTimeOffset expiry)
     {
         var files = listed.ToList();
-        var old = Sort(files).TakeWhile(file => file.File.Modified < expiry).ToList();
+        var old = Expired(files, expiry);
         var kept = NewestCheckpoint(old).FirstOrDefault()?.Version;
-        var derived =
-            from file in files
-            let name = DerivedFileName().Match(file.Key[root.Length..]).Groups
-            where name[0].Success && long.Parse(name[1].Value, CultureInfo.InvariantCulture) < kept + (name[2].Success ? 1 : 0)
-            select file;
-        return derived.Concat(old.Where(file => file.Version < kept).Select(file => file.File));
+        return DerivedBefore(kept, files).Concat(old.Where(file => file.Version < kept).Select(file => file.File));
     }
 
     /// <summary>Returns the commits and checkpoints up to a version.</summary>
     public IEnumerable<StoredFile> Through(long version, IEnumerable<StoredFile> listed) =>
-        Sort(listed).TakeWhile(file => file.Version <= version).Select(file => file.File);
+        Sort(listed).TakeWhile(file => file.Version <= version).Select(file => file.File)
+            .Concat(listed.Where(file => file.Key.StartsWith(root + Sidecars, StringComparison.Ordinal)));
+
+    /// <summary>A vacuum can replace or delete a log file between its listing and its reading.</summary>
+    private static async Task<T> RepeatIfChangedAsync<T>(Func<Task<T>> read, int repeats = 20)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (StoreException e) when (e.IsChanged && repeats > 0)
+        {
+            return await RepeatIfChangedAsync(read, repeats - 1);
+        }
+    }
 
     /// <summary>Returns the parts of the newest complete checkpoint.</summary>
     private static LogFile[] NewestCheckpoint(IEnumerable<LogFile> files) =>
     [
-        .. files.Where(file => file.Parts > 0).GroupBy(file => (file.Version, file.Parts, file.File.Key.Length))
+        .. files.Where(file => file.Parts > 0).GroupBy(file => (file.Version, file.Parts, file.Parts == 1 ? file.File.Key : ""))
             .LastOrDefault(parts => parts.Count(part => part.File.Length > 0) == parts.Key.Parts) ?? Enumerable.Empty<LogFile>(),
     ];
 
-    [GeneratedRegex(@"^_delta_log/00([0-9]{18})\.(?:(json)|checkpoint(?:\.[0-9]{10}\.0([0-9]{9}))?\.parquet)$")]
+    [GeneratedRegex(@"^_delta_log/00([0-9]{18})\.(?:(json)|checkpoint(?:\.[0-9]{10}\.0([0-9]{9}))?\.parquet"
+        + @"|checkpoint\.[0-9a-f-]{36}\.(?:json|parquet))$")]
     private static partial Regex FileName();
 
     /// <summary>Spark's checksums and compacted commits. A compaction is useless unless it begins after the oldest checkpoint.</summary>
     [GeneratedRegex(@"^_delta_log/\.?00([0-9]{18})\.(?:([0-9]{20}\.compacted\.json)|[^/]*crc)$")]
     private static partial Regex DerivedFileName();
-
-    [GeneratedRegex(@"\.checkpoint\.[0-9a-f-]{36}\.(json|parquet)$")]
-    private static partial Regex SecondCheckpointName();
 
     [GeneratedRegex("\"version\" *: *([0-9]{1,18})")]
     private static partial Regex HintedVersion();
@@ -141,9 +162,6 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     private async Task<LogState> ReplayAsync(long version, CancellationToken cancellationToken)
     {
         var listed = await store.ListAsync(root + Folder, cancellationToken);
-        if (listed.Any(file => SecondCheckpointName().IsMatch(file.Key)))
-            throw TableSubset.Unreadable(Location, "version 2 checkpoints (v2Checkpoint)");
-
         var files = Sort(listed).ToList();
         var last = Math.Min(version, files.LastOrDefault()?.Version ?? -1);
         var needed = NewestCheckpoint(files.Where(file => file.Version <= last)).ToList();
@@ -167,10 +185,27 @@ internal sealed partial class DeltaLog(FileStore store, string root)
             {
                 TableSubset.ThrowIfOutside(Location, actions);
                 state = state.Apply(file.Version, file.File, actions);
+                foreach (var sidecars in actions.Select(action => action.Sidecar).OfType<SidecarAction>().Chunk(Parallelism))
+                {
+                    var parts = await Task.WhenAll(sidecars.Select(sidecar => ReadSidecarAsync(sidecar, cancellationToken)));
+                    state = parts.Aggregate(state, (before, part) => before.Apply(file.Version, file.File, part));
+                }
             }
         }
 
         return state;
+    }
+
+    private async Task<IReadOnlyList<LogAction>> ReadSidecarAsync(SidecarAction sidecar, CancellationToken cancellationToken)
+    {
+        var key = root + Sidecars + Path.GetFileName(Uri.UnescapeDataString(sidecar.Path));
+        var file = await store.FindAsync(key, cancellationToken)
+            ?? throw new TableException($"The log file {store.PathOf(key)} is missing. Restore it from a copy.");
+
+        // Like one of several parts, a sidecar may be empty.
+        var actions = await ReadAsync(new LogFile(file, 0, Parts: 2), cancellationToken);
+        TableSubset.ThrowIfOutside(Location, actions);
+        return actions;
     }
 
     private async Task<IReadOnlyList<LogAction>> ReadAsync(LogFile file, CancellationToken cancellationToken)
@@ -178,7 +213,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         var bytes = await store.ReadAsync(file.File, cancellationToken);
         try
         {
-            var actions = file.Parts > 0
+            var actions = file.File.Key.EndsWith(".parquet", StringComparison.Ordinal)
                 ? await Checkpoints.ReadAsync(bytes, cancellationToken)
                 : await JsonSerializer
                     .DeserializeAsyncEnumerable<LogAction>(new MemoryStream(bytes), topLevelValues: true, LogAction.Json, cancellationToken)
@@ -203,7 +238,19 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         orderby version
         select new LogFile(file, version, name[2].Success ? 0 : int.TryParse(name[3].Value, out var parts) ? Math.Max(parts, 1) : 1);
 
-    private string CommitKey(long version) => $"{root}{Folder}{version:D20}.json";
+    /// <summary>The files up to the last expired version. An erasure or a late checkpoint makes an old version's file look new.</summary>
+    private List<LogFile> Expired(IEnumerable<StoredFile> listed, DateTimeOffset expiry)
+    {
+        var files = Sort(listed).ToList();
+        var last = files.FindLast(file => file.File.Modified < expiry)?.Version;
+        return files.FindAll(file => file.Version <= last);
+    }
+
+    private IEnumerable<StoredFile> DerivedBefore(long? version, IEnumerable<StoredFile> listed) =>
+        from file in listed
+        let name = DerivedFileName().Match(file.Key[root.Length..]).Groups
+        where name[0].Success && long.Parse(name[1].Value, CultureInfo.InvariantCulture) < version + (name[2].Success ? 1 : 0)
+        select file;
 
     private string CheckpointKey(long version) => $"{root}{Folder}{version:D20}.checkpoint.parquet";
 

@@ -7,6 +7,9 @@ namespace Cluster.Silo.Tables;
 /// <summary>A line of a commit, or a row of a checkpoint. One property is set. The names are those of Delta Lake's protocol.</summary>
 internal sealed record LogAction
 {
+    /// <summary>Marks an append that may have read other tables, but not its own.</summary>
+    public const string Independent = "isIndependentAppend";
+
     public static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
@@ -26,6 +29,13 @@ internal sealed record LogAction
     public AddAction? Add { get; init; }
 
     public RemoveAction? Remove { get; init; }
+
+    public SidecarAction? Sidecar { get; init; }
+
+    /// <summary>Whether this describes a commit that has not read the table. deltalake gives only its mode.</summary>
+    [JsonIgnore]
+    public bool DescribesAppend => CommitInfo is JsonObject info
+        && $"{info[Independent] ?? info["isBlindAppend"] ?? (info["operationParameters"] as JsonObject)?["mode"]}" is "true" or "Append";
 
     /// <summary>Describes a commit. Its ID makes the commit's bytes unique, so that a writer recognizes its own.</summary>
     public static LogAction Describing(string operation, long rows, bool isBlindAppend, DateTimeOffset now) => new()
@@ -66,8 +76,12 @@ internal sealed record TransactionAction(string AppId, long Version, long? LastU
 
 internal sealed record AddAction(
     string Path, long Size, IReadOnlyDictionary<string, string?>? PartitionValues = null, long ModificationTime = 0,
-    bool DataChange = false, string? Stats = null, IReadOnlyDictionary<string, string?>? Tags = null);
+    bool DataChange = false, string? Stats = null, IReadOnlyDictionary<string, string?>? Tags = null,
+    DeletionVector? DeletionVector = null);
 
 internal sealed record RemoveAction(
     string Path, long? DeletionTimestamp = null, bool DataChange = false, bool? ExtendedFileMetadata = null,
-    IReadOnlyDictionary<string, string?>? PartitionValues = null, long? Size = null);
+    IReadOnlyDictionary<string, string?>? PartitionValues = null, long? Size = null, DeletionVector? DeletionVector = null);
+
+/// <summary>A file with some of the actions of a version 2 checkpoint.</summary>
+internal sealed record SidecarAction(string Path);

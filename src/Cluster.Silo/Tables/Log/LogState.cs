@@ -27,6 +27,11 @@ internal sealed record LogState
 
     public ImmutableDictionary<string, TransactionAction> Transactions { get; private init; } = [];
 
+    public bool IsAppendOnly => bool.TryParse(Setting("delta.appendOnly"), out var isSet) && isSet;
+
+    /// <summary>How columns are found in data files, if not by their names in the table.</summary>
+    public string? ColumnMapping => Setting("delta.columnMapping.mode")?.ToLowerInvariant() is not "none" and var mode ? mode : null;
+
     private long Added { get; init; }
 
     public string? Setting(string name) => Metadata?.Configuration?.GetValueOrDefault(name);
@@ -41,6 +46,11 @@ internal sealed record LogState
         foreach (var remove in actions.Select(action => action.Remove).OfType<RemoveAction>())
         {
             var path = Uri.UnescapeDataString(remove.Path);
+
+            // A checkpoint can have a tombstone for the same file with an earlier deletion vector.
+            if (files.TryGetValue(path, out var live) && live.Add.DeletionVector != remove.DeletionVector && version == Version)
+                continue;
+
             var isShortLived = files.Remove(path, out var file) && !remove.DataChange
                 && remove.DeletionTimestamp - file.Add.ModificationTime < Retention.ShortLife.TotalMilliseconds
                 && TablePartitions.StemOf(path) == TablePartitions.StreamStem;

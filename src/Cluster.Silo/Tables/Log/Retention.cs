@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
@@ -22,6 +23,12 @@ internal static class Retention
     public static TimeSpan OfFiles(LogState state) => state.Setting(FilesSetting) is { } text ? Parse(text) : Standard;
 
     public static TimeSpan OfLog(LogState state) => state.Setting(LogSetting) is { } text ? Parse(text) : TimeSpan.FromDays(30);
+
+    public static void CheckWriteDuration(string table, TimeSpan duration)
+    {
+        if (duration > MaxWriteDuration)
+            throw new TableException($"The write to {table} took more than {MaxWriteDuration.Days} days, and had no effect. Divide it.");
+    }
 
     /// <summary>Parses a string such as <c>interval 2 weeks</c>. An unrecognized format means unlimited retention.</summary>
     private static TimeSpan Parse(string text)

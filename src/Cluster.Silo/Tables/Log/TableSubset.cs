@@ -11,8 +11,14 @@ internal static partial class TableSubset
     private const int ReaderWithFeatures = 3;
     private const int WriterWithFeatures = 7;
     private static readonly string[] FeaturesOfWriter2 = ["appendOnly", "invariants"];
-    private static readonly string[] ReaderFeatures = [LocalTimes, "vacuumProtocolCheck", "columnMapping"];
     private static readonly string[] WriterFeatures = [LocalTimes, "vacuumProtocolCheck", .. FeaturesOfWriter2];
+
+    /// <summary>A table can allow variants without having one. The schema's check refuses the type.</summary>
+    private static readonly string[] ReaderFeatures =
+    [
+        LocalTimes, "vacuumProtocolCheck", "columnMapping", "deletionVectors", "v2Checkpoint", "typeWidening", "typeWidening-preview",
+        "variantType", "variantType-preview", "variantShredding", "variantShredding-preview",
+    ];
 
     /// <summary>Returns the lowest protocol that supports a schema and keeps the features of the earlier protocol.</summary>
     public static ProtocolAction ProtocolFor(TableSchema schema, ProtocolAction? earlier)
@@ -34,7 +40,7 @@ internal static partial class TableSubset
         var unknown = string.Join(", ", (protocol.ReaderFeatures ?? []).Except(ReaderFeatures));
         var feature = protocol.MinReaderVersion > ReaderWithFeatures ? $"reader version {protocol.MinReaderVersion}"
             : unknown.Length > 0 ? $"the feature {unknown}"
-            : state.Setting("delta.columnMapping.mode") is not (null or "none") ? "column mapping (columnMapping)"
+            : state.ColumnMapping is not (null or "name" or "id") ? $"column mapping by {state.ColumnMapping}"
             : metadata.Format.Provider != "parquet" ? $"data files in the format {metadata.Format.Provider}"
             : null;
         if (feature is not null)
@@ -42,7 +48,7 @@ internal static partial class TableSubset
 
         try
         {
-            var schema = new TableSchema(TableTypes.FieldsOf(text), []);
+            var schema = new TableSchema(TableTypes.FieldsOf(text, isMapped: state.ColumnMapping is not null), []);
             schema.ThrowIfUnknownType();
             return schema with
             {
@@ -61,7 +67,8 @@ internal static partial class TableSubset
     /// <summary>Returns a file's value in a partition column. An empty string in the log means null.</summary>
     public static string? PartitionValue(string location, TableColumn column, AddAction file)
     {
-        var text = file.PartitionValues?.FirstOrDefault(entry => entry.Key.Equals(column.Name, StringComparison.OrdinalIgnoreCase)).Value;
+        var name = column.StoredName ?? column.Name;
+        var text = file.PartitionValues?.FirstOrDefault(entry => entry.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
         return string.IsNullOrEmpty(text) ? null
             : column.Type != "timestamp" || IsUtc(text, file) ? text
             : throw Unreadable(location, $"partition times without a time zone ({column.Name}={text})");
@@ -79,9 +86,10 @@ internal static partial class TableSubset
     public static void ThrowIfUnwritable(TableSnapshot table)
     {
         var protocol = table.State.Protocol!;
-        var unknown = string.Join(", ", (protocol.WriterFeatures ?? []).Except(WriterFeatures));
+        var unknown = string.Join(", ", (protocol.WriterFeatures ?? []).Union(protocol.ReaderFeatures ?? []).Except(WriterFeatures));
         var feature = protocol.MinWriterVersion is > 2 and not WriterWithFeatures ? $"writer version {protocol.MinWriterVersion}"
             : unknown.Length > 0 ? $"the feature {unknown}"
+            : table.State.ColumnMapping is not null ? "column mapping"
             : table.State.Metadata!.SchemaString!.Contains("\"delta.invariants\"", StringComparison.Ordinal) ? "invariants"
             : table.Schema.Columns.Any(column => VoidType().IsMatch(column.Type)) ? "the type void"
             : table.Schema.Columns.Any(column => column.IsNested && (!column.IsNullable || NotNull().IsMatch(column.Type)))

@@ -107,7 +107,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [Theory]
     [InlineData("FROM @_a", "(@_a -> @_b -> @_a)")]
     [InlineData("FROM @ AT (VERSION => 9)", "version 9")]
-    [InlineData("FROM @ AT (TIMESTAMP => now())", "AT takes only")]
+    [InlineData("FROM @ AT (VERSION => 1 + 1)", "AT takes only")]
     [InlineData("FROM @_inner AT (VERSION => 1)", "only tables have versions")]
     [InlineData("FROM @ a, query_table('@') b WHERE a.id = 1", "cannot call query_table")]
     [InlineData("WITH dropped AS (SELECT 1) FROM @_orphan", "which WITH also defines")]

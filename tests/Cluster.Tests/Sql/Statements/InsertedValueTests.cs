@@ -79,8 +79,7 @@ public sealed class InsertedValueTests(SqlCluster cluster)
         }
 
         Assert.Equal("007; 1; 2; a; b", await cluster.RowsAsync("WITH insert AS (FROM after_with) FROM insert ORDER BY v"));
-        await cluster.FailsAsync("WITH s AS (SELECT 1) DELETE FROM after_with", "DELETE is not supported");
-        await cluster.FailsAsync("WITH s AS (SELECT 1) DROP TABLE after_with", "Expected INSERT after WITH");
+        await cluster.FailsAsync("WITH s AS (SELECT 1) DROP TABLE after_with", "or MERGE after WITH");
     }
 
     private static string[] Warned(SqlStatementResult result) => [.. result.Warnings.Select(warning => warning.Split(' ')[2])];

@@ -159,9 +159,6 @@ public sealed class TableStatementTests(SqlCluster cluster)
     }
 
     [Theory]
-    [InlineData("UPDATE guarded SET a = 1", "UPDATE is not supported")]
-    [InlineData("DELETE FROM guarded", "DELETE is not supported")]
-    [InlineData("MERGE INTO guarded USING x ON true", "MERGE is not supported")]
     [InlineData("SELECT 1", "Sql.QueryAsync")]
     [InlineData("DROP TABLE guarded; SELECT 1", "one statement at a time")]
     [InlineData("DROP TABLE guarded, other", "Expected the end")]

@@ -1,0 +1,92 @@
+using System.Text;
+using System.Text.Json;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>Removes deleted rows' values from the log, whose statistics have the least and greatest value of each column.</summary>
+internal sealed partial class DeltaLog
+{
+    /// <summary>Returns the newest expired version that deleted rows and has no expired checkpoint after it, or null.</summary>
+    public async Task<long?> FindExpiredDeletionAsync(
+        IEnumerable<StoredFile> listed, DateTimeOffset expiry, CancellationToken cancellationToken)
+    {
+        var old = Expired(listed, expiry);
+        var first = NewestCheckpoint(old).FirstOrDefault()?.Version + 1 ?? old.FirstOrDefault()?.Version ?? 0;
+        return await ReadCommitsAsync(first, old.LastOrDefault()?.Version ?? -1, cancellationToken)
+            .Where(commit => commit.Actions.Any(action => action.Remove is { DataChange: true }))
+            .Select(commit => (long?)commit.Version).LastOrDefaultAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Erases the statistics of the files that were removed up to the last deletion of rows before a time. Returns their paths. A recent
+    /// commit is overwritten and not deleted, because a slow writer could create its version a second time.
+    /// </summary>
+    public async Task<HashSet<string>> EraseAsync(
+        IReadOnlyList<StoredFile> listed, LogState state, long removedBy, CancellationToken cancellationToken)
+    {
+        var (files, last, removals) = (Sort(listed).ToList(), -1L, new Dictionary<string, long>());
+        await foreach (var (version, actions) in ReadCommitsAsync(files[0].Version, state.Version, cancellationToken))
+        {
+            foreach (var remove in actions.Select(action => action.Remove).OfType<RemoveAction>())
+            {
+                var isExpired = remove.DeletionTimestamp <= removedBy;
+                removals[Uri.UnescapeDataString(remove.Path)] = isExpired ? version : long.MaxValue;
+                last = isExpired && remove.DataChange ? version : last;
+            }
+        }
+
+        var gone = removals.Where(file => file.Value <= last && !state.Files.ContainsKey(file.Key)).Select(file => file.Key).ToHashSet();
+        foreach (var derived in DerivedBefore(last + 1, gone.Count > 0 ? listed : []))
+            await store.DeleteAsync(derived.Key, cancellationToken);
+
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(files.Where(file => file.Version <= last && file.Parts == 0), options, async (file, token) =>
+        {
+            var bytes = await store.ReadAsync(file.File, token);
+            if (BlankStatistics(bytes, IsGone))
+                await store.PutAsync(file.File.Key, bytes, token);
+        });
+        foreach (var file in files.Where(file => file.Version < last && file.Parts > 0))
+        {
+            var actions = await ReadAsync(file, cancellationToken);
+            var erased = actions.Select(one => one.Add is { } add && IsGone(add.Path) ? new() { Add = add with { Stats = null } } : one);
+            if (!erased.SequenceEqual(actions))
+                await store.PutAsync(file.File.Key, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
+        }
+
+        return gone;
+
+        bool IsGone(string path) => gone.Contains(Uri.UnescapeDataString(path));
+    }
+
+    /// <summary>Keeps the commit's length, which a reader may know from a listing. Returns whether anything has changed.</summary>
+    private static bool BlankStatistics(byte[] commit, Func<string, bool> isGone)
+    {
+        var reader = new Utf8JsonReader(commit, new JsonReaderOptions { AllowMultipleValues = true });
+        var (path, statistics, isChanged) = ("", (Range?)null, false);
+        while (reader.Read())
+        {
+            if (reader is { CurrentDepth: 2, TokenType: JsonTokenType.PropertyName } && reader.GetString() is var name
+                && reader.Read() && reader.TokenType == JsonTokenType.String)
+            {
+                path = name == "path" ? reader.GetString()! : path;
+                if (name == "stats" && reader.ValueSpan.Length > 1)
+                    statistics = (int)reader.TokenStartIndex..(int)reader.BytesConsumed;
+            }
+            else if (reader is { CurrentDepth: 1, TokenType: JsonTokenType.EndObject })
+            {
+                if (statistics is { } place && isGone(path))
+                {
+                    commit.AsSpan(place).Fill((byte)' ');
+                    Encoding.UTF8.GetBytes("null", commit.AsSpan(place));
+                    isChanged = true;
+                }
+
+                (path, statistics) = ("", null);
+            }
+        }
+
+        return isChanged;
+    }
+}
