@@ -56,6 +56,19 @@ install_referees() {
   export CLUSTER_PYTHON="$results/referees/bin/python"
 }
 
+# asyncpg, ADBC and node-postgres. conda-forge has the first two only for an older Python than the referees'.
+install_drivers() {
+  echo "== PostgreSQL drivers"
+  if [ -z "${CLUSTER_DRIVERS_PYTHON:-}" ] && command -v micromamba >/dev/null; then
+    micromamba create -yq -p "$results/drivers" -c conda-forge python=3.10 asyncpg adbc-driver-postgresql pyarrow
+    export CLUSTER_DRIVERS_PYTHON="$results/drivers/bin/python"
+  fi
+  if [ -z "${CLUSTER_DRIVERS_NODE:-}" ] && command -v npm >/dev/null; then
+    npm install --prefix "$results/node" --silent --no-audit --no-fund --ignore-scripts --prefer-offline pg@8
+    export CLUSTER_DRIVERS_NODE=node NODE_PATH="$results/node/node_modules"
+  fi
+}
+
 # The servers behind stores: SeaweedFS, MinIO, rclone and Azurite. Without micromamba or npm their tests skip, and say why.
 install_object_stores() {
   echo "== object stores"

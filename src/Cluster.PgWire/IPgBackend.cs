@@ -12,13 +12,17 @@ internal interface IPgBackend
 
     bool Writes(string text);
 
-    /// <summary>Runs a query, and returns all its rows as an Arrow stream.</summary>
-    Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken);
+    /// <summary>Runs a query, and returns all its rows as a seekable Arrow stream.</summary>
+    Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken);
 
     /// <summary>Runs and commits a statement that writes.</summary>
     Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(BoundSql sql, CancellationToken cancellationToken);
 
-    Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken);
+    /// <summary>Lets the silos read a file during a call, which gets the file's path.</summary>
+    Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken);
+
+    /// <summary>Lists the tables, the views and the streams' views. The last have columns only on request.</summary>
+    Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken);
 }
 
 /// <summary>A table or view. Column types are DuckDB's.</summary>

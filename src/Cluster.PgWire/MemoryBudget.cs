@@ -12,7 +12,7 @@ internal sealed class MemoryBudget(long limit)
         lock (_gate)
         {
             _used += _used + bytes <= limit ? bytes : throw new PgException(
-                SqlState.OutOfMemory,
+                SqlState.LimitExceeded,
                 $"The statements and unread results of all connections would exceed {limit >> 20:N0} MiB. "
                 + $"Select fewer rows, try again later, or raise {PostgresOptions.Section}:MemoryBytes.");
         }

@@ -7,4 +7,12 @@ internal sealed class PgException(string state, string message, int? position = 
 
     /// <summary>The zero-based index of the error in the SQL text, if it has one.</summary>
     public int? Position => position;
+
+    /// <summary>The function of PostgreSQL that would have raised the error. Drivers recognize some errors by it.</summary>
+    public string? Routine { get; init; }
+
+    /// <summary>Whether the error ends the connection.</summary>
+    public bool IsFatal { get; private init; }
+
+    public PgException AsFatal() => new(State, Message) { IsFatal = true };
 }

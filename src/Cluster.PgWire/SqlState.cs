@@ -1,6 +1,6 @@
 namespace Cluster.PgWire;
 
-/// <summary>PostgreSQL's error codes.</summary>
+/// <summary>PostgreSQL's error codes. A failed statement never has the class 53 or 58, for which Npgsql empties its pool.</summary>
 internal static class SqlState
 {
     public const string Warning = "01000";
@@ -11,6 +11,7 @@ internal static class SqlState
     public const string InvalidCharacter = "22021";
     public const string InvalidText = "22P02";
     public const string InvalidBinary = "22P03";
+    public const string BadCopyFormat = "22P04";
     public const string InTransaction = "25001";
     public const string ReadOnly = "25006";
     public const string NoTransaction = "25P01";
@@ -23,7 +24,12 @@ internal static class SqlState
     public const string OutcomeUnknown = "40003";
     public const string AccessDenied = "42501";
     public const string SyntaxError = "42601";
+    public const string AmbiguousColumn = "42702";
+    public const string UnknownColumn = "42703";
     public const string UnknownSetting = "42704";
+    public const string TypeMismatch = "42804";
+    public const string UnknownFunction = "42883";
+    public const string UnknownTable = "42P01";
     public const string UnknownParameter = "42P02";
     public const string DuplicatePortal = "42P03";
     public const string DuplicateStatement = "42P05";
@@ -32,7 +38,7 @@ internal static class SqlState
     public const string TooManyConnections = "53300";
     public const string LimitExceeded = "54000";
     public const string Canceled = "57014";
-    public const string Unavailable = "58000";
+    public const string Unavailable = "55000";
     public const string InternalError = "XX000";
 
     private const string DataError = "22000";
@@ -41,11 +47,11 @@ internal static class SqlState
     private static readonly (string Phrase, string State)[] Phrases =
     [
         ("Conversion Error", InvalidText), ("Out of Range Error", OutOfRange), ("syntax error", SyntaxError), ("Parser Error", SyntaxError),
-        ("unterminated", SyntaxError), ("already exists", "42P07"), ("Table with name", "42P01"), ("There is no table", "42P01"),
-        ("Referenced column", "42703"), ("does not have a column", "42703"), ("Function with name", "42883"),
-        ("No function matches", "42883"), ("Binder Error", "42000"), ("Catalog Error", "42000"), ("No files found", "58P01"),
+        ("unterminated", SyntaxError), ("already exists", "42P07"), ("Table with name", UnknownTable), ("There is no table", UnknownTable),
+        ("Referenced column", UnknownColumn), ("does not have a column", UnknownColumn), ("Function with name", UnknownFunction),
+        ("No function matches", UnknownFunction), ("Binder Error", "42000"), ("Catalog Error", "42000"), ("No files found", UnknownTable),
         ("Only queries", NotSupported), ("not supported", NotSupported), ("Sql:MaxResultBytes", LimitExceeded),
-        ("Sql:MemoryBytes", OutOfMemory), ("Sql:TimeLimit", Canceled),
+        ("Sql:MemoryBytes", LimitExceeded), ("Sql:TimeLimit", Canceled), ("division by zero", "22012"),
     ];
 
     /// <summary>Returns the code for the message of a failed statement.</summary>

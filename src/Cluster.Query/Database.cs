@@ -124,6 +124,7 @@ internal sealed class Database : IDisposable
         connection.Open();
         PackedWriter.Register(connection);
         PackedReader.Register(connection);
+        PostgresNumbers.Register(connection);
         DeletionFilter.Register(connection);
         return connection;
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using Cluster.Dashboard.Access;
+using Cluster.Dashboard.Components.Parts.Sql;
 using Cluster.Dashboard.Live;
 using Cluster.PgWire;
 using Cluster.Sql;
@@ -37,11 +38,23 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
 
     public bool Writes(string text) => SqlQuery.FromText(text).Writes;
 
-    public async Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(
-        BoundSql sql, CancellationToken cancellationToken)
+    public Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken) =>
+        CallAsync<(Stream, IReadOnlyList<string>)>(client => client.Sql.OpenArrowAsync(ToQuery(sql), cancellationToken), sql.Text);
+
+    public async Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken)
     {
-        var table = await CallAsync(client => client.Sql.QueryArrowAsync(ToQuery(sql), cancellationToken), sql.Text);
-        return (table.Content, table.Warnings);
+        // Silos sweep the files with this prefix that are left behind.
+        var path = $"store://main/.tmp/query-{Guid.NewGuid():N}.csv";
+        await CallAsync(client => client.Files.PutAsync(content, path, null, cancellationToken), "");
+        try
+        {
+            return await use(path);
+        }
+        finally
+        {
+            await ((Task)cluster.Client.Files.DeleteAsync(path, CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     public async Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(
@@ -51,11 +64,36 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
         return (result.Command, result.Rows, result.Warnings);
     }
 
-    public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken) =>
-    [
-        .. (await CallAsync(client => client.Tables.ListAsync(cancellationToken), "")).Select(table => new CatalogTable(
-            table.Name, table.Query, [.. table.Columns.Select(column => (column.Name, column.Type, column.IsNullable))], table.Error)),
-    ];
+    public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
+        CallAsync<IReadOnlyList<CatalogTable>>(
+            async client =>
+            {
+                var tables = await client.Tables.ListAsync(cancellationToken);
+                var listed = tables.Select(table => new CatalogTable(
+                    table.Name, table.Query, [.. table.Columns.Select(one => (one.Name, one.Type, one.IsNullable))], table.Error)).ToList();
+                foreach (var name in await QuerySource.StreamViewsAsync(client, tables, cancellationToken))
+                {
+                    var view = new CatalogTable(name, "-- the view of a stream", [], null);
+                    listed.Add(withColumns ? await DescribeAsync(client, view, cancellationToken) : view);
+                }
+
+                return listed;
+            },
+            "");
+
+    private static async Task<CatalogTable> DescribeAsync(ClusterClient client, CatalogTable view, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var query = SqlQuery.FromText($"DESCRIBE FROM {QuerySource.Identifier(view.Name)}");
+            var columns = (await client.Sql.QueryAsync(query, cancellationToken)).Rows;
+            return view with { Columns = [.. columns.Select(column => ($"{column[0]}", $"{column[1]}", true))] };
+        }
+        catch (SqlFailedException e)
+        {
+            return view with { Error = e.Message };
+        }
+    }
 
     private SqlQuery ToQuery(BoundSql sql)
     {

@@ -82,7 +82,7 @@ internal sealed partial class PostgresListener(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "PostgreSQL clients can connect to {Address}, port {Port}.")]
+    [LoggerMessage(LogLevel.Information, "PostgreSQL clients can connect to {Address}, port {Port}, database postgresql.")]
     private static partial void LogListening(ILogger logger, string address, int port);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The connection of a PostgreSQL client failed.")]

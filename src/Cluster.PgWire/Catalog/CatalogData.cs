@@ -29,7 +29,8 @@ internal static class CatalogData
             return;
 
         var oids = new HashSet<int>();
-        var tables = (await backend.ListTablesAsync(cancellationToken)).Select(table => (table, oid: TakeOid(table.Name, oids))).ToList();
+        var tables = (await backend.ListTablesAsync(used.Contains("$pg_columns"), cancellationToken))
+            .Select(table => (table, oid: TakeOid(table.Name, oids))).ToList();
         Add("pg_tables", tables.Select(entry => new { _table = entry.oid, _name = entry.table.Name, _query = entry.table.Query }));
         Add("pg_columns", tables.SelectMany(entry => entry.table.Columns.Select((column, i) =>
         {

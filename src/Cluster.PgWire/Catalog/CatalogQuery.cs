@@ -4,7 +4,7 @@ namespace Cluster.PgWire;
 /// Translates a query of PostgreSQL's catalog into an equivalent DuckDB query. The relations become a WITH clause and the functions are
 /// expanded in place, so silos run an ordinary query.
 /// </summary>
-internal sealed class CatalogQuery(List<Token> tokens)
+internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
 {
     private const int MaxDepth = 64;
     private const int MaxLength = 256 << 10;
@@ -12,23 +12,39 @@ internal sealed class CatalogQuery(List<Token> tokens)
     private readonly HashSet<string> _used = [];
     private int _at;
 
-    /// <summary>Returns the translation, or null if the statement does not use the catalog.</summary>
-    public static string? Rewrite(Statement statement)
+    public static bool Applies(Statement statement)
     {
         var tokens = Token.Of(statement.Text).ToList();
         var takesFunctions = statement.Keyword == "select" && !tokens.Exists(token => token.Text == "from");
-        var usesCatalog = Enumerable.Range(0, tokens.Count).Any(at => tokens[at] is { IsString: false, Value: var name }
+        return Enumerable.Range(0, tokens.Count).Any(at => tokens[at] is { IsString: false, Value: var name }
             && (IsSchema(tokens, at) || IsOfSession(tokens, at) || (takesFunctions && IsFunction(name, tokens.At(at + 1)))
-                || (name.StartsWith("pg_", StringComparison.Ordinal) && CatalogDefinitions.Has(name))));
-        if (!usesCatalog)
+                || (name.StartsWith("pg_", StringComparison.Ordinal) && (CatalogDefinitions.Has(name) || IsRelationCall(name)))));
+    }
+
+    /// <summary>Corrects the columns of a query of the catalog. asyncpg would look up the type integer[] without end.</summary>
+    public static IReadOnlyList<PgColumn> Adapt(Statement statement, IReadOnlyList<PgColumn> columns, bool isPostgres) =>
+        !Applies(statement) ? columns : [.. columns.Select(column => column switch
+        {
+            { Name: "attrtypoids", Type.Name: "_int4" } => column with { Type = PgType.Named("oid")!.ToArray() },
+            _ when isPostgres && column.Name.Split('(') is [[_, ..] call, _, ..] && !statement.Text.Contains($"\"{column.Name}\"") =>
+                column with { Name = call == "count_star" ? "count" : call },
+            _ => column,
+        })];
+
+    /// <summary>Returns the translation, or null if the statement does not use the catalog.</summary>
+    public static string? Rewrite(Statement statement, bool isPostgres = false)
+    {
+        if (!Applies(statement))
             return null;
 
         CheckSize(statement.Text.Length, 0);
         return statement.Keyword is "select" or "with" or "from" or "table" or "("
-            ? new CatalogQuery(tokens).Translate()
+            ? new CatalogQuery([.. Token.Of(statement.Text)], isPostgres).Translate()
             : throw new PgException(
                 SqlState.NotSupported, "Only SELECT can read pg_catalog, information_schema and session values such as current_user.");
     }
+
+    private static bool IsRelationCall(string name) => name is "pg_get_keywords" or "pg_show_all_settings";
 
     private static bool IsSchema(List<Token> tokens, int at) =>
         tokens.At(at + 1) == "." && at + 2 < tokens.Count && tokens[at].Value is "pg_catalog" or "information_schema";
@@ -92,6 +108,19 @@ internal sealed class CatalogQuery(List<Token> tokens)
             {
                 term += $" AS \"{function}\"";
             }
+            else if (!isSelecting && previous is "from" or "," or "join" && term.Split('(')[0] is "generate_series" or "string_to_array")
+            {
+                term = AsTable(term);
+            }
+            else if (term == "0" && terms.TakeLast(3).Any(before => before.Trim().Split('.')[^1] is "typreceive" or "typsend"))
+            {
+                // A function's OID is its name here, because clients read it as both.
+                term = "'0'";
+            }
+            else if (isPostgres)
+            {
+                term = term == "/" ? "//" : term == "desc" && previous != "as" && tokens.At(_at) != "nulls" ? "desc nulls first" : term;
+            }
 
             terms.Add(space + term);
             length += term.Length;
@@ -100,9 +129,25 @@ internal sealed class CatalogQuery(List<Token> tokens)
         return terms;
     }
 
+    /// <summary>In PostgreSQL, any function can stand in FROM, and its alias also names its column.</summary>
+    private string AsTable(string call)
+    {
+        var at = tokens.At(_at) == "as" ? _at + 1 : _at;
+        if (!new DialectReader(tokens.At(at)).SeesName || tokens.At(at + 1) == "(")
+            return call;
+
+        _at = at + 1;
+        return $"{(call.StartsWith("generate", StringComparison.Ordinal) ? call : $"(SELECT {call})")} AS {tokens.At(at)}({tokens.At(at)})";
+    }
+
     private string ReadTerm(int depth, out string? function)
     {
-        var term = tokens.At(_at) == "(" ? "" : ReadName();
+        var isArray = tokens.At(_at) is ['\'', '{', ..]
+            && ((tokens.At(_at - 2), tokens.At(_at - 1)) is ("any" or "all", "(")
+                || (tokens.At(_at + 1), tokens.At(_at + 3)) is ("::", "["));
+        var term = isArray ? $"[{Term.List(TextFormat.ReadArray(tokens[_at++].Value).Select(Term.Untyped))}]"
+            : tokens.At(_at) == "(" ? ""
+            : ReadName();
         function = IsFunction(term, tokens.At(_at)) && tokens.At(_at - 2) != "as" ? term : null;
         var isCall = tokens.At(_at) == "(" && (term is "" or "cast" || function is not null
             || (char.IsLetter(term[0]) && tokens[_at - 1].End == tokens[_at].Start && term is not ("select" or "from" or "like")));
@@ -120,6 +165,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
             _ when function is not null => Expand(function, Arguments(inner)),
             ("operator", [_, ..]) => string.Concat(inner),
             ("cast", [.. var value, " as", var type]) => Cast(string.Concat(value).Trim(), type.Trim(), isCall: true),
+            ("format", [var pattern, ..]) when pattern.Contains('%') => $"printf({string.Concat(inner)})",
             ("json_build_object", _) when isCall => $"json_object({string.Concat(inner)})",
             _ => isCall ? $"{term}({string.Concat(inner)})" : term,
         };
@@ -144,7 +190,9 @@ internal sealed class CatalogQuery(List<Token> tokens)
         }
 
         var first = tokens[_at++];
-        var parts = new List<string> { first.Text };
+
+        // pgAdmin has an alias that DuckDB reserves.
+        var parts = new List<string> { first.Text == "at" && tokens.At(_at) is not ("time" or "(") ? "\"at\"" : first.Text };
         for (; tokens.At(_at) == "." && tokens[_at].Start == tokens[_at - 1].End && _at + 1 < tokens.Count; _at += 2)
             parts.Add(tokens.At(_at + 1));
 

@@ -23,11 +23,12 @@ internal static class ClientMessage
             var remedy = maxBytes == MaxLoginBytes
                 ? "This port speaks PostgreSQL's protocol."
                 : $"Put large data into a file, or raise {PostgresOptions.Section}:MaxMessageBytes.";
-            throw new PgException(SqlState.LimitExceeded, $"A message has {length:N0} bytes, and the limit is {maxBytes:N0}. {remedy}");
+            throw new PgException(SqlState.LimitExceeded, $"A message has {length:N0} bytes, and the limit is {maxBytes:N0}. {remedy}")
+                .AsFatal();
         }
 
         return length < 4
-            ? throw ByteReader.Malformed($"its length is {length}")
+            ? throw ByteReader.Malformed($"its length is {length}").AsFatal()
             : await ReadBytesAsync(stream, length - 4, cancellationToken);
     }
 

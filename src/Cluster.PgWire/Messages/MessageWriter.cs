@@ -61,6 +61,8 @@ internal sealed class MessageWriter(Stream stream)
 
     public void Warn(string message) => Report('N', "WARNING", SqlState.Warning, message).Byte(0).End();
 
+    public void Notify(string message) => Report('N', "NOTICE", "00000", message).Byte(0).End();
+
     public void Fatal(PgException error) => Report('E', "FATAL", error.State, error.Message).Byte(0).End();
 
     public void Error(PgException error, string addition)
@@ -68,6 +70,9 @@ internal sealed class MessageWriter(Stream stream)
         Report('E', "ERROR", error.State, error.Message + addition);
         if (error.Position is { } position)
             Byte('P').String((position + 1).ToString(CultureInfo.InvariantCulture));
+
+        if (error.Routine is { } routine)
+            Byte('R').String(routine);
 
         Byte(0).End();
     }

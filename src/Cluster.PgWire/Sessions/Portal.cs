@@ -3,8 +3,8 @@ namespace Cluster.PgWire;
 /// <summary>A statement with its bound parameters and its unread rows.</summary>
 internal sealed class Portal(Statement statement, List<Parameter> parameters, Formats formats, int messageBytes)
 {
-    private ResultSet? _result;
     private IEnumerator<object?[]>? _rows;
+    private bool _hasFailed;
 
     public Statement Statement => statement;
 
@@ -18,46 +18,72 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
     /// <summary>The command tag, once a statement without rows has run.</summary>
     public string? Tag { get; set; }
 
-    public long Bytes => statement.Bytes + (4L * messageBytes) + (_result?.Bytes ?? 0);
+    /// <summary>Whether it is a cursor that outlasts its transaction.</summary>
+    public bool IsHeld { get; init; }
+
+    /// <summary>Whether the transaction that made it has committed.</summary>
+    public bool IsCommitted { get; set; }
+
+    /// <summary>The result whose memory or file the portal owns.</summary>
+    public ResultSet? Result { get; set; }
+
+    public long Bytes => statement.Bytes + (4L * messageBytes) + (Result?.Bytes ?? 0);
+
+    public static MessageWriter WriteValues(MessageWriter writer, object?[] row, IReadOnlyList<PgColumn> columns, Formats formats)
+    {
+        writer.Int16(columns.Count);
+        for (var i = 0; i < columns.Count; i++)
+            BinaryFormat.WriteValue(writer, row[i], columns[i].Type, formats.IsBinary(i));
+
+        return writer;
+    }
 
     /// <summary>Takes the query's result.</summary>
     /// <param name="result">The result.</param>
     /// <param name="expected">The columns by which the client will decode it; null if the client is about to learn them.</param>
     public void Open(ResultSet result, IReadOnlyList<PgColumn>? expected)
     {
-        formats.Check(result.Columns.Count);
         if (expected is not null && (expected.Count != result.Columns.Count || !Enumerable.Range(0, expected.Count).All(Fits)))
         {
             throw new PgException(
                 SqlState.NotSupported,
-                "The result's columns differ from those of the prepared statement. Prepare it again, or cast its columns.");
+                "The result's columns differ from those of the prepared statement. Prepare it again, or cast its columns.")
+            {
+                Routine = "RevalidateCachedQuery",
+            };
         }
 
-        (_result, _rows, Columns) = (result, result.Rows.GetEnumerator(), expected ?? result.Columns);
+        formats.Check(result.Columns.Count);
+        (_rows, Columns) = (result.Rows.GetEnumerator(), expected ?? result.Columns);
 
         // An expression with a parameter is named after the value, and a NULL value can change its type.
         bool Fits(int i) =>
             (expected[i].Name == result.Columns[i].Name || (parameters.Count > 0 && IsExpression(expected[i].Name)))
-            && (expected[i].Type == result.Columns[i].Type || result.Rows.All(row => row[i] is null));
+            && (expected[i].Type == result.Columns[i].Type || (result.Content is not null && result.Rows.All(row => row[i] is null)));
 
         static bool IsExpression(string name) => name == "NULL" || name.AsSpan().ContainsAny("('$");
     }
 
-    /// <summary>Writes the next row, or returns false and releases the result.</summary>
-    public bool WriteRow(MessageWriter writer)
+    /// <summary>Returns the next row, or releases the result and returns null.</summary>
+    public object?[]? NextRow()
     {
+        if (_hasFailed)
+            throw new PgException(SqlState.UnknownPortal, "An earlier row of this cursor could not be read. Close it.");
+
+        // An enumerator that has thrown looks like one at its end.
+        _hasFailed = true;
         if (_rows?.MoveNext() != true)
-        {
-            (_result, _rows) = (null, null);
-            return false;
-        }
+            Release();
 
-        writer.Begin('D').Int16(Columns!.Count);
-        for (var i = 0; i < Columns.Count; i++)
-            BinaryFormat.WriteValue(writer, _rows.Current[i], Columns[i].Type, formats.IsBinary(i));
+        _hasFailed = false;
+        return _rows?.Current;
+    }
 
-        writer.End();
-        return true;
+    public void Release()
+    {
+        _rows?.Dispose();
+        Result?.Content?.Dispose();
+        (Result, _rows) = (null, null);
     }
 }
 

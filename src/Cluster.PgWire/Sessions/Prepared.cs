@@ -9,6 +9,7 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
     private const long MaxBytes = 256 << 20;
     private const long SmallBytes = 64 << 10;
 
+    private readonly HashSet<Portal> _owners = [];
     private long _counted;
 
     public Dictionary<string, Statement> Statements { get; } = [];
@@ -26,6 +27,32 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
 
     public void Add(string name, Portal portal) =>
         Add(Portals, name, portal, portal.Bytes, MaxPortals, "portal", SqlState.DuplicatePortal);
+
+    /// <summary>Gives a portal a result, which is released once the portal is closed.</summary>
+    public void Keep(Portal portal, ResultSet result)
+    {
+        try
+        {
+            Reserve(result.Bytes);
+        }
+        finally
+        {
+            portal.Release();
+            portal.Result = result;
+            _owners.Add(portal);
+        }
+    }
+
+    /// <summary>Closes the portals, except for the cursors that were declared WITH HOLD in a committed transaction.</summary>
+    public void EndTransaction(bool commits)
+    {
+        foreach (var (name, portal) in Portals)
+        {
+            portal.IsCommitted |= commits;
+            if (portal is not { IsHeld: true, IsCommitted: true })
+                Portals.Remove(name);
+        }
+    }
 
     public void CheckMemory()
     {
@@ -51,12 +78,19 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
     /// <summary>Releases the memory reserved for items that were closed or fully read.</summary>
     public void Recount()
     {
+        _owners.Except(Portals.Values).ToList().ForEach(portal => portal.Release());
+        _owners.IntersectWith(Portals.Values);
         var held = Statements.Values.Sum(statement => statement.Bytes) + Portals.Values.Sum(portal => portal.Bytes);
         memory.Adjust(held - _counted);
         _counted = held;
     }
 
-    public void Dispose() => memory.Adjust(-Interlocked.Exchange(ref _counted, 0));
+    public void Dispose()
+    {
+        Statements.Clear();
+        Portals.Clear();
+        Recount();
+    }
 
     private void Add<T>(Dictionary<string, T> all, string name, T item, long bytes, int limit, string kind, string duplicate)
     {

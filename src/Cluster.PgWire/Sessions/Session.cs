@@ -1,13 +1,15 @@
 namespace Cluster.PgWire;
 
 /// <summary>Answers the messages of a client that has logged in: the simple and the extended query protocol.</summary>
-internal sealed class Session
+internal sealed partial class Session
 {
     private readonly Prepared _prepared;
     private readonly MessageWriter _writer;
     private readonly Settings _settings;
     private readonly SessionCommands _commands;
     private readonly StatementRunner _runner;
+    private readonly HashSet<string> _notices = [];
+    private Func<Task<(char Type, ByteReader Body)>>? _receive;
     private bool _isIdle;
     private bool _skipsToSync;
     private int _writesInRequest;
@@ -29,8 +31,13 @@ internal sealed class Session
     public async Task RunAsync(Stream input, int maxMessageBytes, CancellationToken cancellationToken)
     {
         await ReadyAsync(cancellationToken);
-        while (await ClientMessage.ReadAsync(input, maxMessageBytes, cancellationToken) is (not 'X' and var type, var body))
+        _receive = () => ClientMessage.ReadAsync(input, maxMessageBytes, cancellationToken);
+        while (await _receive() is (not 'X' and var type, var body))
         {
+            // The rest of a COPY that has failed.
+            if (type is 'd' or 'c' or 'f')
+                continue;
+
             if (!"QPBDECHSF".Contains(type))
                 throw ByteReader.Malformed($"its type is {(int)type}");
 
@@ -53,7 +60,7 @@ internal sealed class Session
         {
             await HandleAsync(type, body, cancellationToken);
         }
-        catch (PgException e)
+        catch (PgException e) when (!e.IsFatal)
         {
             // PostgreSQL would roll the whole request back, and drivers assume so.
             _writer.Error(e, _writesInRequest == 0 ? "" : $"\nThe {_writesInRequest} earlier write(s) of this request stay committed.");
@@ -83,7 +90,7 @@ internal sealed class Session
                 Parse(body);
                 break;
             case 'B':
-                Bind(body);
+                await BindAsync(body, cancellationToken);
                 break;
             case 'D':
                 await DescribeAsync(body, cancellationToken);
@@ -138,12 +145,12 @@ internal sealed class Session
         if (Statement.Split(text).Take(2).ToList() is not [var statement])
             throw new PgException(SqlState.SyntaxError, "A prepared statement cannot have several commands. Send them one by one.");
 
-        statement.Declare(oids);
+        statement.Declare(oids, infers: !_runner.IsPostgres);
         _prepared.Add(name, statement);
         _writer.Begin('1').End();
     }
 
-    private void Bind(ByteReader body)
+    private async Task BindAsync(ByteReader body, CancellationToken cancellationToken)
     {
         var (bytes, name, statement) = (body.Remaining, body.String(), _prepared.FindStatement(body.String()));
         var (formats, values, results) = (new Formats(body.List(body.Int16)), body.List(body.Value), new Formats(body.List(body.Int16)));
@@ -151,6 +158,9 @@ internal sealed class Session
         formats.Check(values.Count);
         if (values.Count != statement.Types.Count)
             throw ByteReader.Malformed($"it has {values.Count} parameters, and the statement needs {statement.Types.Count}");
+
+        if (statement.Types.Where((type, i) => type is null && values[i] is not null && formats.IsBinary(i)).Any())
+            await _runner.InferTypesAsync(statement, cancellationToken);
 
         var parameters = statement.Types.Select((type, i) => Parameter.Of(i, type, values[i] switch
         {
@@ -175,8 +185,11 @@ internal sealed class Session
 
         var statement = _prepared.FindStatement(name);
         _commands.CheckCanRun(statement);
+        if (!HasRows(statement))
+            await _runner.InferTypesAsync(statement, cancellationToken);
+
         statement.Described = HasRows(statement)
-            ? _commands.Show(statement)?.Columns ?? await _runner.DescribeAsync(statement, cancellationToken)
+            ? OwnRows(statement)?.Columns ?? await _runner.DescribeAsync(statement, cancellationToken)
             : null;
         _writer.Begin('t').Int16(statement.Types.Count);
         statement.Types.ForEach(type => _writer.Int32((type ?? PgType.Text).Oid));
@@ -193,15 +206,31 @@ internal sealed class Session
     {
         _commands.CheckCanRun(portal.Statement);
         if (portal.Columns is null && HasRows(portal.Statement))
-        {
-            _prepared.CheckMemory();
-            var result = _commands.Show(portal.Statement)
-                ?? await _runner.QueryAsync(portal.Statement, portal.Parameters, cancellationToken);
-            _prepared.Reserve(result.Bytes);
-            portal.Open(result, expected);
-        }
+            portal.Open(OwnRows(portal.Statement) ?? await RunQueryAsync(portal.Statement, portal, cancellationToken), expected);
 
         return portal.Columns;
+    }
+
+    /// <summary>The rows of a statement that the session answers by itself, or null.</summary>
+    private ResultSet? OwnRows(Statement statement) => statement.Keyword == "fetch" ? Fetch(statement) : _commands.Show(statement);
+
+    private async Task<ResultSet> RunQueryAsync(Statement query, Portal owner, CancellationToken cancellationToken)
+    {
+        _prepared.CheckMemory();
+        var result = await _runner.QueryAsync(query, owner.Parameters, cancellationToken);
+        _prepared.Keep(owner, result);
+        NotifyOfDialect(owner, result.Columns);
+        return result;
+    }
+
+    /// <summary>Names each difference from PostgreSQL once in a session.</summary>
+    private void NotifyOfDialect(Portal portal, IReadOnlyList<PgColumn> columns)
+    {
+        if (!_runner.IsPostgres && _settings["client_min_messages"] is not ("warning" or "error")
+            && !CatalogQuery.Applies(portal.Statement))
+        {
+            DialectNotices.For(portal.Statement, portal.Parameters, columns).Where(_notices.Add).ToList().ForEach(_writer.Notify);
+        }
     }
 
     private async Task ExecuteAsync(string name, int maxRows, CancellationToken cancellationToken)
@@ -222,17 +251,42 @@ internal sealed class Session
         {
             // Otherwise a fetch after ROLLBACK TO would skip the row that failed.
             _prepared.Portals.Remove(name);
+            if (portal is { Statement.Keyword: "fetch", Columns: not null })
+                _prepared.Portals.Remove(Token.Of(portal.Statement.Text).Last().Value);
+
             throw;
         }
     }
 
     private async Task<string> RunCommandAsync(Portal portal, CancellationToken cancellationToken)
     {
-        if (SessionCommands.Handles(portal.Statement))
-            return _commands.Run(portal.Statement);
+        // Pools validate a connection with an empty query.
+        var statement = portal.Statement;
+        if (statement.Keyword is "")
+            await _runner.AuthorizeAsync(cancellationToken);
 
-        _commands.CheckCanWrite(portal.Statement);
-        var tag = await _runner.WriteAsync(portal.Statement, portal.Parameters, cancellationToken);
+        if (SessionCommands.Handles(statement))
+        {
+            return statement.Keyword switch
+            {
+                "declare" => await DeclareAsync(portal, cancellationToken),
+                "move" => $"MOVE {Fetch(statement).Rows.Count()}",
+                _ => _commands.Run(statement),
+            };
+        }
+
+        var copy = CopyCommand.Parse(statement);
+        if (copy?.Query is not null)
+            return await CopyOutAsync(copy, portal, cancellationToken);
+
+        _commands.CheckCanWrite();
+        var tag = await (copy is null
+            ? _runner.WriteAsync(statement, portal.Parameters, cancellationToken)
+            : CopyInAsync(copy, cancellationToken));
+        NotifyOfDialect(portal, []);
+        if (_runner.IsPostgres && tag == "CREATE STREAM")
+            Warn("A stream's query is in DuckDB's SQL, in which for example 7 / 2 is 3.5.");
+
         _writesInRequest++;
         return tag;
     }
@@ -241,20 +295,27 @@ internal sealed class Session
     {
         for (long sent = 0; maxRows <= 0 || sent < maxRows; sent++)
         {
-            if (!portal.WriteRow(_writer))
+            if (portal.NextRow() is not { } row)
             {
-                _writer.Begin('C').String(portal.Statement.Keyword == "show" ? "SHOW" : $"SELECT {sent}").End();
+                var tag = portal.Statement.Keyword switch { "show" => "SHOW", "fetch" => $"FETCH {sent}", _ => $"SELECT {sent}" };
+                _writer.Begin('C').String(tag).End();
                 return;
             }
 
-            if (_writer.IsFull)
-            {
-                await _writer.FlushAsync(cancellationToken);
-                _runner.ThrowIfCanceled();
-            }
+            Portal.WriteValues(_writer.Begin('D'), row, portal.Columns!, portal.Formats).End();
+            await FlushIfFullAsync(cancellationToken);
         }
 
         _writer.Begin('s').End();
+    }
+
+    private async ValueTask FlushIfFullAsync(CancellationToken cancellationToken)
+    {
+        if (_writer.IsFull)
+        {
+            await _writer.FlushAsync(cancellationToken);
+            _runner.ThrowIfCanceled();
+        }
     }
 
     private void WriteColumns(IReadOnlyList<PgColumn>? columns, Formats formats)
@@ -278,7 +339,7 @@ internal sealed class Session
     private ValueTask ReadyAsync(CancellationToken cancellationToken)
     {
         if (!_commands.IsInBlock)
-            _prepared.Portals.Clear();
+            _prepared.EndTransaction(commits: true);
 
         _prepared.Recount();
         (_isIdle, _writesInRequest) = (true, 0);

@@ -22,7 +22,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
 
     public static bool Handles(Statement statement) => statement.Keyword
         is "" or "begin" or "start" or "commit" or "end" or "rollback" or "abort" or "savepoint" or "release" or "set" or "reset"
-        or "discard" or "deallocate" or "close" or "unlisten" or "declare" or "fetch" or "move" or "listen" or "notify" or "prepare"
+        or "discard" or "deallocate" or "close" or "unlisten" or "declare" or "move" or "listen" or "notify" or "prepare"
         or "execute" or "lock";
 
     public void Fail() => _hasFailed = IsInBlock;
@@ -33,15 +33,8 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
             throw new PgException(SqlState.FailedTransaction, "An earlier statement of this transaction block failed. Send ROLLBACK.");
     }
 
-    public void CheckCanWrite(Statement statement)
+    public void CheckCanWrite()
     {
-        if (statement.Keyword == "copy" && Token.Of(statement.Text).Zip(Token.Of(statement.Text).Skip(1))
-            .Any(pair => (pair.First.Text, pair.Second.Text) is ("from", "stdin") or ("to", "stdout")))
-        {
-            throw new PgException(
-                SqlState.NotSupported, "COPY with STDIN or STDOUT is not supported. Use SELECT, or cluster files put to upload a file.");
-        }
-
         if (settings.IsReadOnly)
             throw new PgException(SqlState.ReadOnly, "This session is read-only. Set default_transaction_read_only to off.");
 
@@ -127,11 +120,14 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
             case ["close", "all"]:
                 prepared.Portals.Clear();
                 return "CLOSE CURSOR ALL";
+            case ["close", var cursor]:
+                prepared.FindPortal(cursor);
+                prepared.Portals.Remove(cursor);
+                return "CLOSE CURSOR";
             default:
                 throw new PgException(
                     SqlState.NotSupported,
-                    $"This {words[0].ToUpperInvariant()} statement is not supported. "
-                    + "For cursors and prepared statements, use the driver's fetch size and parameters.");
+                    $"This {words[0].ToUpperInvariant()} statement is not supported. To prepare a statement, use the driver.");
         }
 
         return statement.Keyword.ToUpperInvariant();
@@ -190,7 +186,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
             _marks[0].Restore();
 
         settings.Values = (settings.Values.Lasting, settings.Values.Lasting);
-        prepared.Portals.Clear();
+        prepared.EndTransaction(commits);
         _marks.Clear();
         return commits ? "COMMIT" : "ROLLBACK";
     }

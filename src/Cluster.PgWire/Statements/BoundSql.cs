@@ -40,6 +40,11 @@ internal sealed partial class BoundSql
                 // Silos know the schema before a table, but not before a column, as in public.sales.city.
                 Replace(at, at + 1, "");
             }
+            else if ((tokens.At(at - 2), tokens.At(at - 1), tokens[at].Text, tokens.At(at + 1)) is ("any" or "all", "(", "'{}'", ")"))
+            {
+                // This is how psycopg2 writes an empty list.
+                Replace(at, at, "[]");
+            }
             else if ((tokens.At(at + 1), tokens.At(at + 2)) is ("::", "bytea")
                 && HexBytes().Match(tokens[at].Text) is { Success: true } bytes)
             {

@@ -31,18 +31,27 @@ internal sealed class Statement(string source, int start, int end)
             ? number - 1
             : throw new PgException(SqlState.UnknownParameter, $"There is no value for the parameter {parameter.Text}.");
 
-    /// <summary>Sets the types that the client declared, and infers others from a cast, <c>ANY</c> or a product.</summary>
-    public void Declare(IEnumerable<int> oids)
+    /// <summary>Sets the types that the client declared, and on request infers others from a cast, <c>ANY</c> or a product.</summary>
+    public void Declare(IEnumerable<int> oids, bool infers = true)
     {
         Types.AddRange(oids.Select(PgType.OfParameter));
         var tokens = Token.Of(Text).ToList();
         var inferred = Enumerable.Range(0, tokens.Count).Where(at => tokens[at].IsParameter)
-            .ToLookup(at => IndexOf(tokens[at], ushort.MaxValue), at => Infer(tokens, at));
+            .ToLookup(at => IndexOf(tokens[at], ushort.MaxValue), at => infers ? Infer(tokens, at) : null);
         foreach (var uses in inferred)
         {
             Types.AddRange(new PgType?[Math.Max(0, uses.Key + 1 - Types.Count)]);
             Types[uses.Key] ??= uses.OfType<PgType>().Distinct().ToList() is [var only] ? only : null;
         }
+    }
+
+    /// <summary>Returns a query that this statement contains or stands for, with the same parameters.</summary>
+    public Statement Part(string query)
+    {
+        var at = source.IndexOf(query, start, StringComparison.Ordinal);
+        var part = at < 0 ? new Statement(query, 0, query.Length) : new(source, at, at + query.Length);
+        part.Types.AddRange(Types);
+        return part.Keyword is "" ? throw new PgException(SqlState.SyntaxError, "The statement needs a query.") : part;
     }
 
     /// <summary>Converts an index in <see cref="Text"/> to the number of code points before it in the client's text.</summary>

@@ -9,6 +9,9 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private CancellationTokenSource? _running;
     private volatile bool _isCanceled;
 
+    /// <summary>Whether statements have PostgreSQL's meaning, and not DuckDB's.</summary>
+    public bool IsPostgres { get; } = login.Startup.GetValueOrDefault("database") == Translator.Database;
+
     public bool Writes(Statement statement) => backend.Writes(statement.Text);
 
     /// <summary>Cancels the client's current request. Any thread may call this.</summary>
@@ -30,59 +33,158 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             throw new PgException(SqlState.Canceled, "The statement was canceled.");
     }
 
-    public Task<IReadOnlyList<PgColumn>> DescribeAsync(Statement statement, CancellationToken cancellationToken) =>
-        RunAsync(stop => ColumnsAsync(statement, statement.Types.ConvertAll(Parameter.Example), stop), cancellationToken);
+    /// <summary>Ends the session if its token has expired, so that a pool opens a connection with a fresh one.</summary>
+    public async Task AuthorizeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await backend.AuthorizeAsync(login.Password, login.Peer, cancellationToken);
+        }
+        catch (PgException e)
+        {
+            throw e.AsFatal();
+        }
+    }
+
+    /// <summary>Gives a statement's untyped parameters the types of their places.</summary>
+    public Task InferTypesAsync(Statement statement, CancellationToken cancellationToken) =>
+        IsPostgres && statement.Types.Contains(null) && statement.Keyword is not ("declare" or "copy")
+            ? RunAsync(stop => TranslateAsync(statement, null, stop), cancellationToken)
+            : Task.CompletedTask;
+
+    public Task<IReadOnlyList<PgColumn>> DescribeAsync(Statement statement, CancellationToken cancellationToken) => RunAsync(
+        async stop => (await TranslateAsync(statement, null, stop))?.Columns
+            ?? await ColumnsAsync(statement, statement.Types.ConvertAll(Parameter.Example), stop),
+        cancellationToken);
+
+    public Task<List<Term>> DescribeTableAsync(string table, CancellationToken cancellationToken) => RunAsync(
+        async stop => (await LookUpAsync(table, stop)).ConvertAll(column => Translator.Stored(table, column.Name, column.Type)),
+        cancellationToken);
 
     public Task<ResultSet> QueryAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
-            var typed = await UntypedParameters.ResolveAsync(statement, values, (probe, given) => ColumnsAsync(probe, given, stop));
-            return await AskAsync(statement, typed, describes: false, stop);
+            if (await TranslateAsync(statement, values, stop) is { } translation)
+                return await SendAsync(new(translation.Sql, []), null, warns: true, stop, translation.Columns);
+
+            return await AskAsync(statement, await TypeAsync(statement, values, stop), describes: false, stop);
         }, cancellationToken);
 
     /// <summary>Runs and commits a statement that writes, and returns its command tag.</summary>
     public Task<string> WriteAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
-            var typed = await UntypedParameters.ResolveAsync(statement, values, describe: null);
-            var sql = new BoundSql(CatalogQuery.Rewrite(statement) ?? statement.Text, typed);
+            var translation = await TranslateAsync(statement, values, stop);
+            var sql = translation is null
+                ? new BoundSql(CatalogQuery.Rewrite(statement) ?? statement.Text, await TypeAsync(statement, values, stop))
+                : new(translation.Sql, []);
+            return await CommitAsync(sql, translation is null ? statement : null, stop) switch
+            {
+                ("INSERT", var rows) => $"INSERT 0 {rows}",
+                (("COPY" or "UPDATE" or "DELETE" or "MERGE") and var command, var rows) => $"{command} {rows}",
+                var (command, _) => command,
+            };
+        }, cancellationToken);
+
+    /// <summary>Inserts the rows of a COPY, and returns their number.</summary>
+    public Task<long?> LoadAsync(CopyLoad load, CancellationToken cancellationToken) => RunAsync(
+        async stop =>
+        {
+            load.Convert(stop);
+            return (await backend.WithFileAsync(load.Rows, path => CommitAsync(new(load.Insert(path), []), null, stop), stop)).Rows;
+        },
+        cancellationToken);
+
+    private async Task<(string Command, long? Rows)> CommitAsync(BoundSql sql, Statement? statement, CancellationToken stop)
+    {
+        try
+        {
+            var (command, rows, warnings) = await LocateErrorAsync(backend.WriteAsync(sql, stop), sql, statement);
+            warnings.ToList().ForEach(warn);
+            return (command, rows);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new PgException(
+                SqlState.OutcomeUnknown, "The statement was interrupted, and may have committed. Check before you repeat it.");
+        }
+    }
+
+    /// <summary>Returns null for a statement that runs in DuckDB's SQL, or as a query of the catalog.</summary>
+    private async Task<Translation?> TranslateAsync(Statement statement, List<Parameter>? values, CancellationToken stop)
+    {
+        var sources = new Dictionary<string, List<(string Name, string Type)>>();
+        while (IsPostgres)
+        {
+            var translator = new Translator(statement, values, sources, login);
             try
             {
-                var (command, rows, warnings) = await LocateErrorAsync(backend.WriteAsync(sql, stop), sql, statement);
-                warnings.ToList().ForEach(warn);
-                return command switch
-                {
-                    "INSERT" => $"INSERT 0 {rows}",
-                    "COPY" or "UPDATE" or "DELETE" or "MERGE" => $"{command} {rows}",
-                    _ => command,
-                };
+                var translation = translator.Translate();
+                statement.Types.Clear();
+                statement.Types.AddRange(translator.Types);
+                if (translation is null)
+                    statement.Declare([]);
+
+                return translation;
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            catch (PgException) when (translator.Missing is { } source)
             {
-                throw new PgException(
-                    SqlState.OutcomeUnknown, "The statement was interrupted, and may have committed. Check before you repeat it.");
+                sources[source] = await LookUpAsync(source, stop);
             }
-        }, cancellationToken);
+            catch (PgException e) when (sources.Count == 0 && e.State is not ['2', '2', ..] && CatalogQuery.Applies(statement))
+            {
+                statement.Declare([]);
+                break;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<List<(string Name, string Type)>> LookUpAsync(string source, CancellationToken stop) =>
+        [.. (await SendAsync(new($"DESCRIBE FROM {source}", []), null, warns: false, stop)).Rows.Select(row => ($"{row[0]}", $"{row[1]}"))];
+
+    /// <summary>Prepares parameters for DuckDB's SQL. Some may have got a type since they were bound.</summary>
+    private Task<List<Parameter>> TypeAsync(Statement statement, List<Parameter> values, CancellationToken stop) =>
+        UntypedParameters.ResolveAsync(
+            statement, [.. values.Select((value, i) => value.Type is null ? Parameter.Of(i, statement.Types[i], value.Text) : value)],
+            Writes(statement) ? null : (probe, given) => ColumnsAsync(probe, given, stop));
 
     private async Task<IReadOnlyList<PgColumn>> ColumnsAsync(Statement statement, List<Parameter> values, CancellationToken stop)
     {
         // DuckDB cannot describe these without running them.
         var runs = statement.Keyword is "describe" or "desc" or "show" or "explain";
         var result = await AskAsync(statement, values, describes: !runs, stop);
-        return runs ? result.Columns : [.. result.Rows.Select(row => PgColumn.OfResult((string)row[0]!, (string)row[1]!))];
+        return runs ? result.Columns : CatalogQuery.Adapt(
+            statement, [.. result.Rows.Select(row => PgColumn.OfResult((string)row[0]!, (string)row[1]!))], IsPostgres);
     }
 
     private async Task<ResultSet> AskAsync(Statement statement, List<Parameter> values, bool describes, CancellationToken stop)
     {
-        var catalog = CatalogQuery.Rewrite(statement);
+        var catalog = CatalogQuery.Rewrite(statement, IsPostgres);
         var (before, after) = statement.Keyword == "summarize" ? ("FROM (", ")") : ("", "");
         var sql = new BoundSql(catalog ?? statement.Text, values, describes ? $"DESCRIBE {before}" : before, after);
         if (catalog is not null)
             await CatalogData.AddAsync(sql, backend, login, settings, warn, stop);
 
-        var (arrow, warnings) = await LocateErrorAsync(backend.QueryAsync(sql, stop), sql, catalog is null ? statement : null);
-        warnings.Where(_ => !describes).ToList().ForEach(warn);
-        return ResultSet.Read(arrow);
+        var result = await SendAsync(sql, catalog is null ? statement : null, warns: !describes, stop);
+        return result with { Columns = CatalogQuery.Adapt(statement, result.Columns, IsPostgres) };
+    }
+
+    private async Task<ResultSet> SendAsync(
+        BoundSql sql, Statement? statement, bool warns, CancellationToken stop, IReadOnlyList<PgColumn>? columns = null)
+    {
+        var (arrow, warnings) = await LocateErrorAsync(backend.QueryAsync(sql, stop), sql, statement);
+        warnings.Where(_ => warns).ToList().ForEach(warn);
+        try
+        {
+            return columns is null ? ResultSet.Read(arrow) : ResultSet.Read(arrow).As(columns);
+        }
+        catch (PgException)
+        {
+            await arrow.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Replaces the excerpt of the edited text in an error by a position in the client's text.</summary>
@@ -110,7 +212,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
 
         try
         {
-            await backend.AuthorizeAsync(login.Password, login.Peer, stop.Token);
+            await AuthorizeAsync(stop.Token);
             return await run(stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancellationToken.IsCancellationRequested)

@@ -23,6 +23,7 @@ internal static class BinaryFormat
         _ = value switch
         {
             _ when !isBinary || type.Name is "text" or "json" => writer.Text(TextFormat.Of(value, type)),
+            _ when type.Name == "jsonb" => writer.Byte(1).Text(TextFormat.Of(value)),
             bool flag => writer.Byte(flag ? 1 : 0),
             long number => type.Length switch { 2 => writer.Int16((int)number), 4 => writer.Int32((int)number), _ => writer.Int64(number) },
             float number => writer.Int32(BitConverter.SingleToInt32Bits(number)),

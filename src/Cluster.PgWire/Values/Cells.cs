@@ -8,6 +8,8 @@ namespace Cluster.PgWire;
 /// <summary>An exact number: <c>Unscaled</c> divided by 10 to the power of <c>Scale</c>.</summary>
 internal sealed record PgNumber(BigInteger Unscaled, int Scale)
 {
+    public PgNumber Trimmed() => Scale > 0 && (Unscaled % 10).IsZero ? new PgNumber(Unscaled / 10, Scale - 1).Trimmed() : this;
+
     public override string ToString()
     {
         var digits = BigInteger.Abs(Unscaled).ToString(CultureInfo.InvariantCulture).PadLeft(Scale + 1, '0');

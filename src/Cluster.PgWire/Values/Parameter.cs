@@ -28,7 +28,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
         Translate($"${NameOf(index)}", type, text) with { Text = text, Type = type };
 
     public static PgException NoDecimal() => new(
-        SqlState.OutOfRange, $"A numeric parameter must be a finite number of at most {MaxDigits} digits. Send it as float8 or as text.");
+        SqlState.OutOfRange, $"A numeric must be a finite number of at most {MaxDigits} digits. Send it as float8 or as text.");
 
     private static Parameter Translate(string name, PgType? type, string? text)
     {
@@ -84,11 +84,11 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
         new(SqlState.InvalidTime, $"Write a parameter of type {type.SqlName} as in {example}.");
 
     /// <summary>A bare DECIMAL has three decimal places, so a numeric gets the digits that its values need.</summary>
-    private static string DuckType(PgType type, List<string?> values)
-    {
-        if (type != PgType.Numeric)
-            return type.DuckName;
+    private static string DuckType(PgType type, List<string?> values) =>
+        type == PgType.Numeric && DigitsOf(values) is var (precision, scale) ? $"DECIMAL({precision},{scale})" : type.DuckName;
 
+    internal static (int Precision, int Scale) DigitsOf(List<string?> values)
+    {
         var (whole, scale) = (0, 0);
         foreach (var value in values.OfType<string>())
         {
@@ -97,7 +97,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
             (whole, scale) = (Math.Max(whole, parts[1].Length + exponent), Math.Max(scale, parts[2].Length - exponent));
         }
 
-        return whole + scale <= MaxDigits ? $"DECIMAL({Math.Max(1, whole + scale)},{scale})" : throw NoDecimal();
+        return whole + scale <= MaxDigits ? (Math.Max(1, whole + scale), scale) : throw NoDecimal();
     }
 
     [GeneratedRegex(@"^-?[0-9][0-9 .:+eETZ-]{0,63}\z")]

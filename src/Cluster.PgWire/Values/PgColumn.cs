@@ -6,6 +6,9 @@ namespace Cluster.PgWire;
 /// <summary>A column as clients see it. The modifier has the precision and scale of a decimal, and is otherwise -1.</summary>
 internal sealed partial record PgColumn(string Name, PgType Type, int Modifier = -1)
 {
+    /// <inheritdoc cref="Term.IsPadded"/>
+    public bool IsPadded { get; init; }
+
     /// <summary>Maps a column of a result, and refuses the types whose values lose their meaning in Arrow.</summary>
     public static PgColumn OfResult(string name, string duckType) => Lossy().IsMatch(Quoted().Replace(duckType, "x"))
         ? throw new PgException(

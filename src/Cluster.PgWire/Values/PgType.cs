@@ -12,18 +12,18 @@ internal sealed record PgType(int Oid, int ArrayOid, string Name, string SqlName
     public static readonly PgType Text = new(25, 1009, "text", "text", -1, "VARCHAR");
     public static readonly PgType Numeric = new(1700, 1231, "numeric", "numeric", -1, "DECIMAL");
     public static readonly PgType Json = new(114, 199, "json", "json", -1, "JSON");
+    public static readonly PgType Bool = new(16, 1000, "bool", "boolean", 1, "BOOLEAN");
+    public static readonly PgType Int4 = new(23, 1007, "int4", "integer", 4, "INTEGER");
+    public static readonly PgType Int8 = new(20, 1016, "int8", "bigint", 8, "BIGINT");
+    public static readonly PgType Float8 = new(701, 1022, "float8", "double precision", 8, "DOUBLE");
 
     /// <summary>If several types map to the same DuckDB type, results use the first.</summary>
     private static readonly PgType[] Scalars =
     [
-        Text, Numeric, Json,
-        new(16, 1000, "bool", "boolean", 1, "BOOLEAN"),
+        Text, Numeric, Json, Bool, Int4, Int8, Float8,
         new(17, 1001, "bytea", "bytea", -1, "BLOB"),
         new(21, 1005, "int2", "smallint", 2, "SMALLINT"),
-        new(23, 1007, "int4", "integer", 4, "INTEGER"),
-        new(20, 1016, "int8", "bigint", 8, "BIGINT"),
         new(700, 1021, "float4", "real", 4, "FLOAT"),
-        new(701, 1022, "float8", "double precision", 8, "DOUBLE"),
         new(1082, 1182, "date", "date", 4, "DATE"),
         new(1083, 1183, "time", "time without time zone", 8, "TIME"),
         new(1114, 1115, "timestamp", "timestamp without time zone", 8, "TIMESTAMP"),

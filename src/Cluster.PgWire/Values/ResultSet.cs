@@ -7,28 +7,45 @@ using Apache.Arrow.Types;
 
 namespace Cluster.PgWire;
 
-/// <summary>A result whose rows are decoded as they are sent. <c>Bytes</c> is the memory that it holds.</summary>
-internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<object?[]> Rows, int Bytes = 0)
+/// <summary>A result whose rows are decoded as they are sent. <c>Content</c> has them in memory or in a file.</summary>
+internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<object?[]> Rows, Stream? Content = null)
 {
     private const int DaysFrom1970To2000 = 10_957;
 
     /// <summary>The multiplicative inverse of 125 modulo 2^64.</summary>
     private const long InverseOf125 = 0x1CAC083126E978D5;
 
-    public static ResultSet Read(ReadOnlyMemory<byte> arrow)
+    /// <summary>The memory that it holds. A file counts for a sixteenth, which covers a batch and bounds the use of the disk.</summary>
+    public long Bytes { get; } = Content is FileStream ? Content.Length / 16 : Content?.Length ?? 0;
+
+    public static ResultSet Read(Stream arrow)
     {
-        using var reader = new ArrowStreamReader(arrow);
+        using var reader = new ArrowStreamReader(arrow, leaveOpen: true);
         var types = JsonSerializer.Deserialize<string[]>(reader.Schema.Metadata?.GetValueOrDefault("cluster:types")
             ?? throw new PgException(SqlState.NotSupported, "A silo of an earlier release ran the query. Upgrade all silos."))!;
         var columns = reader.Schema.FieldsList.Select((field, i) => PgColumn.OfResult(field.Name, types.Length > 0 ? types[i] : "VARCHAR"));
-        return new ResultSet([.. columns], ReadRows(arrow), arrow.Length);
+        return new ResultSet([.. columns], ReadRows(arrow), arrow);
     }
 
-    private static IEnumerable<object?[]> ReadRows(ReadOnlyMemory<byte> arrow)
+    /// <summary>Gives the rows the columns that a translation has promised.</summary>
+    public ResultSet As(IReadOnlyList<PgColumn> columns)
     {
-        using var reader = new ArrowStreamReader(arrow);
-        while (reader.ReadNextRecordBatch() is { } batch)
+        if (!columns.Select(column => column.Type.DuckName).SequenceEqual(Columns.Select(column => column.Type.DuckName)))
+            throw new PgException(SqlState.TypeMismatch, "A table or file has other types than when the query began. Run it again.");
+
+        var trimmed = Rows.Select(row => row.Select((value, i) => columns[i].IsPadded ? Trim(value) : value).ToArray());
+        return this with { Columns = columns, Rows = columns.Any(column => column.IsPadded) ? trimmed : Rows };
+
+        static object? Trim(object? value) => value is List<object?> items ? items.ConvertAll(Trim) : (value as PgNumber)?.Trimmed();
+    }
+
+    private static IEnumerable<object?[]> ReadRows(Stream arrow)
+    {
+        arrow.Position = 0;
+        using var reader = new ArrowStreamReader(arrow, leaveOpen: true);
+        while (reader.ReadNextRecordBatch() is { } next)
         {
+            using var batch = next;
             for (var row = 0; row < batch.Length; row++)
             {
                 var cells = new object?[batch.ColumnCount];

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Shared;
 using Orleans.Runtime;
 
 namespace Cluster.Sql;
@@ -80,6 +81,32 @@ public sealed class ClusterSql
     }
 
     /// <summary>
+    /// Like <see cref="QueryArrowAsync"/>, but keeps a result above 1 MiB in a temporary file instead of memory. Disposing the stream
+    /// deletes the file.
+    /// </summary>
+    /// <inheritdoc cref="QueryArrowAsync"/>
+    public async Task<(Stream Content, IReadOnlyList<string> Warnings)> OpenArrowAsync(
+        SqlQuery query, CancellationToken cancellationToken = default)
+    {
+        var file = new Lazy<Stream>(ScratchFile.Create);
+        try
+        {
+            var (table, answer) = await RunAsync(query, asArrow: true, decimals: null, cancellationToken, file).ConfigureAwait(false);
+            var content = file.IsValueCreated ? file.Value : new MemoryStream(table);
+
+            // The last byte is not part of Arrow's format.
+            content.SetLength(content.Length - 1);
+            content.Position = 0;
+            return (content, answer.Warnings ?? []);
+        }
+        catch when (file.IsValueCreated)
+        {
+            await file.Value.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>
     /// Runs a statement that writes, such as <c>CREATE TABLE</c>, <c>INSERT</c>, <c>UPDATE</c>, <c>DELETE</c>, <c>MERGE</c> or
     /// <c>COPY ... TO</c>. The statement takes effect once, even if its silo dies and another one repeats it.
     /// </summary>
@@ -149,7 +176,7 @@ public sealed class ClusterSql
         TakesPieces: true, Number: Interlocked.Increment(ref _queries));
 
     private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(
-        SqlQuery query, bool asArrow, string[]? decimals, CancellationToken cancellationToken)
+        SqlQuery query, bool asArrow, string[]? decimals, CancellationToken cancellationToken, Lazy<Stream>? file = null)
     {
         CheckQuery(query);
         if (query.MaxRows is { } rows)
@@ -160,7 +187,7 @@ public sealed class ClusterSql
         var question = Question(query) with { AsArrow = asArrow, DecimalColumns = decimals };
         try
         {
-            var answer = await AskAsync(grain, question, cancellationToken).ConfigureAwait(false);
+            var answer = await AskAsync(grain, question, file, cancellationToken).ConfigureAwait(false);
             Volatile.Write(ref _idle, grain);
             return answer.Table is { } table ? (table, answer) : throw Failure(answer.Error, query.Text);
         }
@@ -180,9 +207,10 @@ public sealed class ClusterSql
         return new SqlFailedException(error) { Line = place?.Line, Column = place?.Column };
     }
 
-    private static Task<SqlAnswer> AskAsync(ISqlQueryGrain grain, SqlQuestion question, CancellationToken cancellationToken) => PollAsync(
+    private static Task<SqlAnswer> AskAsync(
+        ISqlQueryGrain grain, SqlQuestion question, Lazy<Stream>? file, CancellationToken cancellationToken) => PollAsync(
         async wait => await grain.RunAsync(question, wait, cancellationToken).ConfigureAwait(false) is { } answer
-            ? await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false)
+            ? await WholeAsync(grain, question.Number, answer, file, cancellationToken).ConfigureAwait(false)
             : null,
         cancellationToken);
 
@@ -215,22 +243,26 @@ public sealed class ClusterSql
         }
     }
 
-    /// <summary>Reads the rest of a large result. Returns null if the result was lost with its silo.</summary>
+    /// <summary>Reads the rest of a large result, into the file if there is one. Returns null if it was lost with its silo.</summary>
     private static async Task<SqlAnswer?> WholeAsync(
-        ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
+        ISqlQueryGrain grain, long number, SqlAnswer answer, Lazy<Stream>? file, CancellationToken cancellationToken)
     {
-        if (answer.Table is not { } first || answer.Bytes <= first.Length)
-            return answer;
-
-        var table = new byte[answer.Bytes];
-        first.CopyTo(table, 0);
-        for (var read = first.Length; read < table.Length;)
+        if (answer.Table is not { } first
+            || (answer.Bytes <= first.Length && (file is null || (first.Length <= 1 << 20 && !file.IsValueCreated))))
         {
-            if (await grain.ReadAsync(number, read, cancellationToken).ConfigureAwait(false) is not { } piece)
+            return answer;
+        }
+
+        var table = new byte[file is null ? answer.Bytes : 0];
+        var target = file?.Value ?? new MemoryStream(table);
+        target.SetLength(0);
+        await target.WriteAsync(first, cancellationToken).ConfigureAwait(false);
+        while (target.Position < answer.Bytes)
+        {
+            if (await grain.ReadAsync(number, (int)target.Position, cancellationToken).ConfigureAwait(false) is not { } piece)
                 return null;
 
-            piece.CopyTo(table, read);
-            read += piece.Length;
+            await target.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
         }
 
         return answer with { Table = table };

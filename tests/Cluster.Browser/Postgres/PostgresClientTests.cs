@@ -46,6 +46,7 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
 
         await create.ExecuteNonQueryAsync(Cancel);
         await Eventually.GivesAsync(() => read.ExecuteScalarAsync(Cancel), count => count is 2L);
+        Assert.Equal("bigint", (await connection.GetSchemaAsync("Columns", [null, null, "wired"], Cancel)).Select().Single()["data_type"]);
         await drop.ExecuteNonQueryAsync(Cancel);
 
         Assert.Equal("42P01", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync(Cancel))).SqlState);

@@ -219,7 +219,7 @@ def check_errors():
                                            ("42703", "SELECT %s,\n nope", [7], 13)]:
         same(str(position), fails(state, connection.execute, query, values).diag.statement_position)
     for state, query in [("42P01", "FROM nowhere"), ("22P02", "SELECT 'a'::INT"), ("42883", "SELECT nope()"), ("42P02", "SELECT $1"),
-                         ("0A000", "DECLARE c CURSOR FOR SELECT 1"), ("0A000", "COPY big_sales TO STDOUT")]:
+                         ("25P01", "DECLARE c CURSOR FOR SELECT 1"), ("42P01", "FROM 'missing.csv'")]:
         fails(state, connection.execute, query)
     with open(f"{PIPE}.csv", "w") as file:
         file.write("city,sales\nOslo,1\nRome,2\nTotal,3\n")

@@ -26,9 +26,9 @@ internal sealed class FakeBackend : IPgBackend
         Failure is not null ? throw Failure
         : Task.FromResult(password == Password ? "ada" : throw new PgException(SqlState.WrongPassword, "Wrong."));
 
-    public bool Writes(string text) => text.StartsWith("insert", StringComparison.Ordinal);
+    public bool Writes(string text) => text.Split(' ')[0] is "insert" or "copy";
 
-    public async Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(
+    public async Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(
         BoundSql sql, CancellationToken cancellationToken)
     {
         Received.Add(sql);
@@ -43,12 +43,14 @@ internal sealed class FakeBackend : IPgBackend
         var stream = new MemoryStream();
         using var writer = new ArrowStreamWriter(stream, new Schema(batch.Schema.FieldsList, [new("cluster:types", "[]")]));
         await writer.WriteRecordBatchAsync(batch, cancellationToken);
-        return (stream.ToArray(), []);
+        return (new MemoryStream(stream.ToArray()), []);
     }
 
     public async Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(
         BoundSql sql, CancellationToken cancellationToken) => ("INSERT", 1, (await QueryAsync(sql, cancellationToken)).Warnings);
 
-    public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken) =>
+    public Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken) => use("rows.csv");
+
+    public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<CatalogTable>>([]);
 }

@@ -9,11 +9,15 @@ namespace Cluster.Tests.PgWire;
 public sealed class MessageFuzzTests
 {
     private static readonly string[] Starts =
-        ["select", "select pg_class,", "with pg_type", "insert", "set", "show", "begin", "rollback", "release", "deallocate", "reset", ""];
+    [
+        "select", "select pg_class,", "with pg_type", "insert", "set", "show", "begin", "rollback", "release", "deallocate", "reset", "",
+        "select 1", "select x from t order by", "select * from", "insert into t", "copy t to stdout", "copy (", "fetch", "close", "declare",
+    ];
 
     private static readonly string[] Words = """
         $1 $1 $1::numeric $0 $99999999999 ' " $$ /* -- ; ( ) ( ) [ ] , . :: ~ !~* = to all local time zone like collate cast( as operator(
         any( regclass bytea '\x00' e'\ pg_catalog. information_schema. format_type( version() current_user statement_timeout 1 😀
+        x c - / 1.5 1e9 null case when then end in not sum( round( over array[ interval union select from join using csv delimiter ''
         """.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     private static readonly string[] Texts = ["1", "1.5", "-1.5e300", "{1,NULL,\"a\\\"\"}", "{ }", "{", "\\x0", " BC", ""];
@@ -22,11 +26,12 @@ public sealed class MessageFuzzTests
     [Fact]
     public async Task Session_WithDamagedMessages_AnswersOrCloses()
     {
-        var login = new Login("ada", "secret", IPAddress.Loopback, new Dictionary<string, string>());
         var answers = new StringBuilder();
         for (var seed = 0; seed < (LongestFactAttribute.WhySkipped is null ? 20_000 : 2000); seed++)
         {
             var random = new Random(seed);
+            var startup = new Dictionary<string, string> { ["database"] = seed % 2 == 0 ? "cluster" : "postgresql" };
+            var login = new Login("ada", "secret", IPAddress.Loopback, startup);
             var input = new MemoryStream([.. Conversation(random).SelectMany(message => Damage(message, random, oneIn: 10))]);
             var output = new MemoryStream();
             using var prepared = new Prepared(new MemoryBudget(1 << 30));
@@ -41,7 +46,7 @@ public sealed class MessageFuzzTests
 
         // The mutated messages must still reach every layer.
         Assert.All(
-            ["DDs", "(08P01)", "(22021)", "(22P02)", "(22P03)", "(22003)", "(42601)"],
+            ["DDs", "(08P01)", "(22021)", "(22P02)", "(22P03)", "(22003)", "(42601)", "(22P04)", "GC", "Hd"],
             answer => Assert.Contains(answer, answers.ToString(), StringComparison.Ordinal));
     }
 
@@ -69,7 +74,11 @@ public sealed class MessageFuzzTests
         [
             Message('Q', Sql()), Message('P', "s", Sql(), (short)1, Pick([0, Pick(PgType.All).Oid])), Message('D', 'S', "s"),
             Message('B', "p", "s", (short)1, format, (short)1, value.Length, value, (short)1, format), Message('D', 'P', "p"),
-            Message('E', "p", 2), Message('H'), Message('C', 'P', "p"), Sync, Message('Q', Sql()), Message('X'),
+            Message('E', "p", 2), Message('H'), Message('C', 'P', "p"), Sync,
+            Message('Q', "declare c cursor with hold for select x, y from t; fetch 2 c"), Message('Q', Sql()),
+            Message('Q', $"copy t (x) from stdin {Pick(["", "csv", "binary"])}"),
+            Message('d', Pick([Encoding.UTF8.GetBytes(Sql()), [.. CopyCommand.Signature, .. Fields(0, 0, (short)1), .. value]])),
+            Pick([Message('c'), Message('c'), Message('f', "no"), Sync]), Message('X'),
         ];
 
         T Pick<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];

@@ -92,13 +92,15 @@ public sealed class PgServerTests
         }
     }
 
-    [Fact]
-    public async Task Statement_AfterTheTokenHasExpired_IsRefused()
+    [Theory]
+    [InlineData("select")]
+    [InlineData("")]
+    public async Task Statement_AfterTheTokenHasExpired_EndsTheConnection(string text)
     {
         using var client = await LogInAsync(_server);
         _backend.Password = "another";
 
-        Assert.Equal("(28P01)Z", await client.AskAsync(Message('Q', "select")));
+        Assert.Equal("(28P01)", await client.AskAsync(Message('Q', text)));
     }
 
     [Theory]
@@ -124,8 +126,8 @@ public sealed class PgServerTests
         await first.AskAsync(Message('Q', "begin"));
         Assert.Equal("12DsZ", await first.AskAsync(Parse("", "select"), Bind("p", ""), Message('E', "p", 1), Sync));
 
-        Assert.Equal("(53200)Z", await second.AskAsync(Message('Q', "select")));
-        Assert.Equal("(53200)Z", await second.AskAsync(Parse("s", "select".PadRight(150_000)), Sync));
+        Assert.Equal("(54000)Z", await second.AskAsync(Message('Q', "select")));
+        Assert.Equal("(54000)Z", await second.AskAsync(Parse("s", "select".PadRight(150_000)), Sync));
         Assert.Equal("DDCZ", await first.AskAsync(Message('E', "p", 0), Sync));
         Assert.Equal("TDDDCTDDDCZ", await second.AskAsync(Message('Q', "select; select")));
 

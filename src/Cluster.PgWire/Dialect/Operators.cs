@@ -1,0 +1,96 @@
+using System.Text.RegularExpressions;
+
+namespace Cluster.PgWire;
+
+/// <summary>PostgreSQL's binary operators.</summary>
+internal static partial class Operators
+{
+    public static Term Apply(string symbol, Term left, Term right) => symbol switch
+    {
+        "=" or "<>" or "!=" or "<" or "<=" or ">" or ">=" or "IS DISTINCT FROM" =>
+            Term.Condition(string.Join($" {symbol} ", Casts.Comparable([left, right]).Select(operand => operand.Sql))),
+        "+" or "-" or "*" or "/" or "%" when (left.Type ?? right.Type) is not null
+            && Casts.IsImplicit(left.Type, PgType.Float8) && Casts.IsImplicit(right.Type, PgType.Float8) => Arithmetic(symbol, left, right),
+        "||" when Casts.IsImplicit(left.Type, PgType.Text) || Casts.IsImplicit(right.Type, PgType.Text) =>
+            Concatenate(Casts.Convert(left, PgType.Text), Casts.Convert(right, PgType.Text)),
+        "~~" or "~~*" => Like(left, right, "\\", ignoresCase: symbol == "~~*"),
+        "~" or "~*" => Match(Casts.Implicit(left, PgType.Text), Casts.Implicit(right, PgType.Text), ignoresCase: symbol == "~*"),
+        ['!', '~', ..] => Term.Condition($"NOT {Apply(symbol[1..], left, right).Sql}"),
+        _ => Functions.Call(symbol, [left, right]),
+    };
+
+    public static Term Like(Term value, Term pattern, string escape, bool ignoresCase)
+    {
+        (value, pattern) = (Casts.Implicit(value, PgType.Text), Casts.Implicit(pattern, PgType.Text));
+        var clause = escape is "" || pattern.Text?.Contains(escape, StringComparison.Ordinal) == false ? ""
+            : escape is [< '\x7f' and not ('%' or '_') and var one] && !char.IsLetter(one) ? $" ESCAPE {Term.Quote(escape)}"
+            : throw Translator.Refusal($"the escape character {escape}");
+        return Term.Condition(
+            ignoresCase ? $"lower({value.Sql}) LIKE lower({pattern.Sql}){clause}" : $"{value.Sql} LIKE {pattern.Sql}{clause}");
+    }
+
+    public static Term In(Term value, IReadOnlyList<Term> items)
+    {
+        var all = Casts.Comparable([value, .. items]);
+        return Term.Condition(items.Count == 0 ? $"false AND {all[0].Sql} IS NULL" : $"{all[0].Sql} IN ({Term.List(all.Skip(1))})");
+    }
+
+    /// <summary>Applies an operator with ANY or ALL to an array's elements.</summary>
+    public static Term Quantify(string symbol, Term value, Term array, bool isAll)
+    {
+        array = Casts.Convert(array, array.Type ?? Casts.Typed(value).Type!.ToArray());
+        var element = array.Type!.Element ?? throw new PgException(SqlState.TypeMismatch, "ANY and ALL need an array or a subquery.");
+        if (array.Items is { } items && (symbol, isAll) is ("=", false) or ("<>" or "!=", true))
+            return Term.Condition($"{(isAll ? "NOT " : "")}{In(value, [.. items.Select(item => Casts.Convert(item, element))]).Sql}");
+
+        var test = Casts.Implicit(Apply(symbol, value, array.Like("item") with { Type = element }), PgType.Bool).Repeated();
+        var results = $"list_transform({array.Repeated()}, lambda item: {test})";
+        return Term.Condition(
+            $"CASE WHEN list_contains({results}, {!isAll}) THEN {!isAll} WHEN list_count({results}) = len({array.Sql}) THEN {isAll} END");
+    }
+
+    private static Term Concatenate(Term left, Term right) => left.IsConstant && right.IsConstant
+        ? Casts.Typed(Term.Untyped(left.IsNull || right.IsNull ? null : left.Text + right.Text))
+        : new($"CAST({left.Sql} || {right.Sql} AS VARCHAR)", PgType.Text);
+
+    private static Term Arithmetic(string symbol, Term left, Term right)
+    {
+        var (first, second) = (left.Type ?? right.Type!, right.Type ?? left.Type!);
+        var type = Casts.IsImplicit(first, second) ? second : first;
+        type = type.Name == "float4" && first != second ? PgType.Float8 : type;
+        (left, right) = (Casts.Convert(left, type), Casts.Convert(right, type));
+        if (type == PgType.Numeric)
+            return Numerics.Apply(symbol, left, right);
+
+        var operand = symbol is not ("/" or "%") || (Casts.IsInteger(type) && right is { IsConstant: true, Text: not "0" })
+            ? right.Sql
+            : $"CASE WHEN {right.Repeated()} = 0 THEN error('division by zero') ELSE {right.Sql} END";
+        return Casts.IsInteger(type) ? left.Like($"({left.Sql} {(symbol == "/" ? "//" : symbol)} {operand})")
+            : symbol == "%" ? Functions.Call(symbol, [left, right])
+            : left.Like($"({left.Sql} {symbol} {operand})");
+    }
+
+    private static Term Match(Term value, Term pattern, bool ignoresCase)
+    {
+        if (pattern.IsNull)
+            return Apply("=", value, pattern);
+
+        if (pattern.Text is null || CommonPattern().Match(pattern.Text) is not { Success: true, Groups: var parts })
+            throw Translator.Refusal(@"a regular expression that is computed, or has a look-around, a back reference or a class like \w");
+
+        // With the option p, which EF Core sends, neither a dot nor a negated set matches a line break.
+        var (options, body) = (parts["options"].Value, parts["body"].Value);
+        body = !options.Contains('p') ? $"(?s){body}" : Set().Replace(body, set => set.Value is ['[', '^', .. var members]
+            ? $@"[^\n{(members[0] == '-' ? @"\" : "")}{members}"
+            : set.Value);
+        return Term.Condition($"regexp_matches({value.Sql}, {Term.Quote(ignoresCase || options.Contains('i') ? $"(?i){body}" : body)})");
+    }
+
+    /// <summary>The regular expressions that mean the same in both engines.</summary>
+    [GeneratedRegex(@"^(\(\?(?<options>[ip]+)\))?(?<body>(?>\\[dnrt!-/:-@\[-`{-~ ]|\[\^?(?>\\[dnrt!-/:-@\[-`{-~ ]|[^\\\[\]])+(?<!\[\^)\]"
+        + @"|\((\?:|(?!\?))|\{[0-9]{1,2}(,[0-9]{0,2})?\}|[^\\\[({])*)\z")]
+    private static partial Regex CommonPattern();
+
+    [GeneratedRegex(@"\\.|\[(\\.|[^\]])+\]")]
+    private static partial Regex Set();
+}

@@ -1,0 +1,200 @@
+using System.Globalization;
+
+namespace Cluster.PgWire;
+
+/// <summary>SELECT, VALUES, WITH and set operations.</summary>
+internal sealed partial class Translator
+{
+    private bool SeesQuery => _reader.Next is "select" or "with" or "values" || (_reader.Next == "(" && IsParenthesizedQuery());
+
+    private static string Items(IEnumerable<Term> columns) =>
+        string.Join(", ", columns.Select((column, i) => $"{(column.Type is null ? $"{column.Sql}::VARCHAR" : column.Sql)} AS c{i}"));
+
+    /// <summary>Converts each column of a query.</summary>
+    private static Rows Project(Rows rows, Func<Term, int, Term> convert)
+    {
+        var columns = rows.As("_q").Select((column, i) => convert(column, i).Named(column.Name)).ToList();
+        return new($"SELECT {Items(columns)} FROM ({rows.Sql}) _q", columns);
+    }
+
+    private static PgException WrongCount() => new(SqlState.SyntaxError, "The numbers of columns differ.");
+
+    /// <summary>Whether a query begins here with its own parentheses, and not an expression or a join that begins with one.</summary>
+    private bool IsParenthesizedQuery()
+    {
+        var start = _reader.Position++;
+        var isQuery = Nested(() => SeesQuery);
+        _ = isQuery ? _reader.SkipTo() : null;
+        isQuery &= _reader.Peek(1) is ")" or "union" or "intersect" or "except" or "order" or "limit";
+        _reader.Position = start;
+        return isQuery;
+    }
+
+    private string With() => !_reader.Take("with") ? "" : $"WITH {string.Join(", ", _reader.List(() =>
+    {
+        var (name, names) = (_reader.Take("recursive") ? throw Refusal("WITH RECURSIVE") : _reader.Name(), _reader.Names());
+        _reader.Expect("as");
+        _ = _reader.Take("materialized") || _reader.Take("not", "materialized");
+        var (rows, alias) = (_reader.InParentheses(Query), _scope.NewAlias());
+        _scope.Queries[name] = new(alias, Renamed(rows.Columns, names));
+        return $"{alias} AS ({rows.Sql})";
+    }))} ";
+
+    private Rows Query() => Within(new(_scope), () =>
+    {
+        var with = With();
+        var (rows, from) = SetOperation(isIntersection: false);
+        var order = Within(from ?? new(_scope), () => OrderBy(() => OutputKey(rows.Columns, prefersInput: false)));
+        return rows with { Sql = Counted(new(with + rows.Sql + order + Limits(), null)).Sql };
+    });
+
+    /// <summary>Also returns the columns of FROM if ORDER BY can use them.</summary>
+    private (Rows, Scope?) SetOperation(bool isIntersection)
+    {
+        var (left, from) = Operand();
+        var previous = "";
+        while ((isIntersection ? _reader.TakeAny("intersect") : _reader.TakeAny("union", "except")) is { } operation)
+        {
+            operation += $" {_reader.TakeAny("all", "distinct")}";
+            var (right, _) = Operand();
+            var pairs = left.Columns.Count == right.Columns.Count
+                ? left.As("_q").Zip(right.As("_q"), (one, other) => Casts.Unify([one, other])).ToList()
+                : throw WrongCount();
+            var (first, second) = (Project(left, (_, i) => pairs[i][0] with { Column = null }), Project(right, (_, i) => pairs[i][1]));
+
+            // A long chain stays flat while its types hold.
+            var isFlat = operation == previous && left.Columns.Zip(first.Columns).All(pair => pair.First.DuckType == pair.Second.DuckType);
+            left = first with { Sql = Counted(new($"{(isFlat ? left.Sql : first.Sql)} {operation} {second.Sql}", null)).Sql };
+            (from, previous) = (null, operation);
+        }
+
+        return (left, from);
+
+        (Rows, Scope?) Operand() => !isIntersection ? SetOperation(isIntersection: true)
+            : _reader.Next == "(" ? (Project(_reader.InParentheses(Query), (column, _) => column), null)
+            : _reader.Take("values") ? (Values(), null)
+            : Within(new(_scope), () => (Select(), _scope));
+    }
+
+    private Rows Values()
+    {
+        var rows = _reader.List(() => _reader.InParentheses(() => _reader.List(Expression)));
+        var columns = rows.TrueForAll(row => row.Count == rows[0].Count)
+            ? rows[0].Select((_, i) => Casts.Unify(rows.ConvertAll(row => row[i]))).ToList()
+            : throw WrongCount();
+        var lists = string.Join(", ", rows.Select((_, i) => $"({Term.List(columns.Select(column => column[i]))})"));
+        var items = columns.Select((column, i) => column[0].Like($"_v.col{i}").Named($"column{i + 1}")).ToList();
+        return new($"SELECT {Items(items)} FROM (VALUES {lists}) _v", items);
+    }
+
+    private Rows Select()
+    {
+        _reader.Expect("select");
+        var (distinct, on) = (_reader.TakeAny("distinct", "all"), 0);
+        if (distinct == "distinct" && _reader.Take("on"))
+            (on, _) = (_reader.Position, _reader.InParentheses(() => _reader.SkipTo()));
+
+        var (items, from) = BeforeFrom(() => _reader.List(Item).SelectMany(item => item).ToList());
+        if (on > 0)
+        {
+            (on, _reader.Position) = (_reader.Position, on);
+            distinct += $" ON ({_reader.InParentheses(() => Keys(prefersInput: false))})";
+            _reader.Position = on;
+        }
+
+        var where = Clause("where");
+        var groups = _reader.Take("group", "by") ? $" GROUP BY {Keys(prefersInput: true)}" : "";
+        return new($"SELECT {distinct} {Items(items)}{from}{where}{groups}{Clause("having")}", items);
+
+        string Keys(bool prefersInput) => string.Join(", ", _reader.List(() => OutputKey(items, prefersInput)));
+    }
+
+    /// <summary>Reads a list that uses the columns of the FROM after it, and that FROM.</summary>
+    private (T List, string From) BeforeFrom<T>(Func<T> read)
+    {
+        var start = _reader.Position;
+        _reader.SkipTo("from", "union", "intersect", "except");
+        var from = _reader.Take("from") ? $" FROM {Tables()}" : "";
+        (var end, _reader.Position) = (_reader.Position, start);
+        var list = read();
+        _reader.Position = from is "" ? _reader.Position : _reader.Next == "from" ? end : throw _reader.Unexpected();
+        return (list, from);
+    }
+
+    private List<Term> Item()
+    {
+        var table = (_reader.Peek(1), _reader.Peek(2)) is (".", "*") ? _reader.Name() : null;
+        if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
+        {
+            return _scope.Visible(table).Select(Counted).ToList() is [_, ..] all
+                ? all
+                : throw new PgException(SqlState.UnknownTable, $"FROM has no table {table}.");
+        }
+
+        var value = Expression();
+        return [_reader.Take("as") || _reader.SeesName ? value.Named(_reader.Name()) : value];
+    }
+
+    private string Clause(string keyword) => _reader.Take(keyword) ? $" {keyword} {Condition()}" : "";
+
+    private string Key() => Casts.Typed(Expression()) is var key && key.IsConstant ? $"CAST({key.Sql} AS {key.DuckType})" : key.Sql;
+
+    /// <summary>Reads a key of ORDER BY or GROUP BY, which can be the number or the name of a result's column.</summary>
+    private string OutputKey(List<Term> columns, bool prefersInput)
+    {
+        var (start, open) = (_reader.Position, 0);
+        while (_reader.Take("("))
+            open++;
+
+        var number = (_reader.Take("-") ? "-" : "") + _reader.Next;
+        var name = number is not ['-', ..] && _reader.SeesName ? _reader.Name() : null;
+        _reader.Position += name is null ? 1 : 0;
+        if (_reader.Take([.. Enumerable.Repeat(")", open)]) && NextRank == Rank.None && _reader.Next is not ("." or "(" or ['\'', ..]))
+        {
+            if (long.TryParse(number, out var position))
+                return position > 0 ? number : throw WrongCount();
+
+            if (decimal.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out _) || DialectReader.IsString(number)
+                || number is "true" or "false" or "null")
+            {
+                throw new PgException(SqlState.SyntaxError, $"{number} is a constant, and cannot be a key. Put a name in double quotes.");
+            }
+
+            var named = columns.FindAll(column => column.Name == name);
+            if (named.Count > 0 && !(prefersInput && _scope.Visible(null).Any(column => column.Name == name)))
+            {
+                return named.TrueForAll(column => column.Sql == named[0].Sql)
+                    ? $"{columns.IndexOf(named[0]) + 1}"
+                    : throw new PgException(SqlState.AmbiguousColumn, $"Several columns of the result are called {name}.");
+            }
+        }
+
+        _reader.Position = start;
+        return Key();
+    }
+
+    private string OrderBy(Func<string> key) => !_reader.Take("order", "by") ? "" : " ORDER BY " + string.Join(", ", _reader.List(() =>
+    {
+        var (sql, direction) = (key(), _reader.TakeAny("asc", "desc"));
+        var isFirst = _reader.Take("nulls", "first") || (!_reader.Take("nulls", "last") && direction == "desc");
+        return $"{sql} {direction} NULLS {(isFirst ? "FIRST" : "LAST")}";
+    }));
+
+    private string Limits()
+    {
+        var limits = "";
+        while (_reader.TakeAny("limit", "offset", "fetch") is { } word)
+        {
+            var count = word == "fetch" && _reader.TakeAny("first", "next") is not null && _reader.Next is "row" or "rows" ? "1"
+                : _reader.TakeAny("all") ?? Count();
+            _ = _reader.TakeAny("row", "rows");
+            limits += $" {(word != "fetch" ? word : _reader.Take("only") ? "limit" : throw _reader.Unexpected())} {count}";
+        }
+
+        return limits;
+    }
+
+    private string Count() => Casts.Assign(Expression(Rank.And), new("", PgType.Int8)) is var count && count.Text is [not '-', ..]
+        ? count.Text
+        : count.Sql;
+}

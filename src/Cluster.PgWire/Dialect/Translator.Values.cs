@@ -1,0 +1,143 @@
+namespace Cluster.PgWire;
+
+/// <summary>The operands of expressions: constants, parameters, columns, calls and subqueries.</summary>
+internal sealed partial class Translator
+{
+    private static Term Number(string text) => Casts.Convert(
+        Term.Untyped(text), int.TryParse(text, out _) ? PgType.Int4 : long.TryParse(text, out _) ? PgType.Int8 : PgType.Numeric);
+
+    private Term Primary()
+    {
+        _ = _reader.Take("pg_catalog", ".");
+        return (_reader.Next, _reader.Peek(1)) switch
+        {
+            _ when _reader.SeesNumber => Number(_reader.Read()),
+            (var token, _) when DialectReader.IsString(token) => Term.Untyped(_reader.String()),
+            (['$', ..], _) => Placeholder(),
+            ("true" or "false", _) => Casts.Convert(Term.Untyped(_reader.Read()), PgType.Bool),
+            ("(", _) => _reader.InParentheses(() => SeesQuery ? Scalar() : Expression()),
+            _ when _reader.Take("null") => Term.Untyped(null),
+            _ when _reader.Take("case") => Case(),
+            _ when _reader.Take("array", "[") => ArrayItems().Named("array"),
+            ("current_date" or "current_timestamp" or "localtimestamp", _) when _reader.Read() is var name =>
+                Functions.Call(name, []).Named(name),
+            ("current_user" or "session_user", _) => Casts.Typed(Term.Untyped(login.User)).Named(_reader.Read()),
+            (_, "(") => Call(_reader.Name()),
+            ("timestamp" or "time", "with" or "without") or ("double", "precision") or (_, ['\'', ..]) => TypedLiteral(),
+            _ => _reader.SeesName ? Column() : throw _reader.Unexpected(),
+        };
+    }
+
+    private Term Column()
+    {
+        var name = _reader.Peek(3) == "." ? _reader.TableName() : _reader.Name();
+        return _reader.Take(".") ? _scope.Find(name, _reader.Name()) : _scope.Find(null, name);
+    }
+
+    private Term Placeholder()
+    {
+        var index = PgWire.Statement.IndexOf(new(_reader.Read(), 0), Types.Count);
+        var value = Term.Untyped(Types[index]?.Name == "bpchar" ? values?[index].Text?.TrimEnd(' ') : values?[index].Text);
+        return Types[index] is { } type ? Casts.Convert(value, Casts.Plain(type)) : value with { OnTyped = to => Types[index] ??= to };
+    }
+
+    private Term TypedLiteral()
+    {
+        var (type, name, _) = TypeName();
+        var text = _reader.String();
+        if (name == "interval" && int.TryParse(text, out _))
+            text += $" {_reader.TakeAny("year", "month", "day", "hour", "minute", "second") ?? "second"}";
+
+        ThrowIfIntervalField(type);
+        return Casts.Convert(Term.Untyped(text), type) with { Name = name };
+    }
+
+    private Term Scalar()
+    {
+        var rows = OneColumn();
+        return Casts.Typed(rows.Columns[0]).Like($"({rows.Sql})").Named(rows.Columns[0].Name);
+    }
+
+    private Term ArrayItems()
+    {
+        var items = _reader.Next == "]" ? [] : _reader.List(Expression);
+        _reader.Expect("]");
+        return Casts.ArrayOf(items, null);
+    }
+
+    private Term Case()
+    {
+        var subject = _reader.Next == "when" ? null : Casts.Typed(Expression());
+        var (tests, results) = (new List<string>(), new List<Term>());
+        do
+        {
+            _reader.Expect("when");
+            tests.Add(subject is null ? Condition() : Counted(Operators.Apply("=", subject, Expression())).Repeated());
+            _reader.Expect("then");
+            results.Add(Expression());
+        }
+        while (_reader.Next == "when");
+        var otherwise = _reader.Take("else") ? Expression() : Term.Untyped(null);
+        _reader.Expect("end");
+        results = Casts.Unify([.. results, otherwise]);
+        var cases = string.Concat(tests.Zip(results, (test, result) => $"WHEN {test} THEN {result.Sql} "));
+        var value = results[0].Like($"CASE {cases}ELSE {results[^1].Sql} END");
+        return otherwise.HasOwnName ? value.Named(otherwise.Name) : value with { Name = "case" };
+    }
+
+    private Term Call(string name)
+    {
+        if (name == "exists")
+            return Term.Condition($"EXISTS ({_reader.InParentheses(Query).Sql})").Named(name);
+
+        if (name == "cast")
+            return _reader.InParentheses(() => Expression() is var value && _reader.Take("as") ? Cast(value) : throw _reader.Unexpected());
+
+        _reader.Expect("(");
+        var isDistinct = _reader.TakeAny("distinct", "all") == "distinct";
+        var arguments = (name == "count" && _reader.Take("*")) || _reader.Next == ")" ? [] : Arguments(ref name);
+
+        // PostgreSQL removes duplicates by sorting.
+        var order = _reader.Next != "order" && isDistinct && name is "array_agg" or "string_agg" && arguments is [{ IsConstant: false }, ..]
+            ? $" ORDER BY {arguments[0].Sql}"
+            : OrderBy(Key);
+        _reader.Expect(")");
+        var filter = _reader.Take("filter") ? $" FILTER ({_reader.InParentheses(() => Clause("where"))})" : "";
+        var window = _reader.Take("over") ? $" OVER ({_reader.InParentheses(Window)})" : "";
+        return Functions.Call(name, arguments, new(isDistinct ? "(DISTINCT " : "(", $"{order}){filter}{window}")).Named(name);
+    }
+
+    private List<Term> Arguments(ref string name)
+    {
+        switch (name)
+        {
+            case "extract":
+                return [Term.Untyped(DialectReader.IsString(_reader.Next) ? _reader.String() : _reader.Name()), After("from")];
+            case "position":
+                var sought = Expression(Rank.Like);
+                return [After("in"), sought];
+            case "trim":
+                name = _reader.TakeAny("leading", "trailing", "both") switch { "leading" => "ltrim", "trailing" => "rtrim", _ => "btrim" };
+                var first = _reader.Next == "from" ? [] : _reader.List(Expression);
+                return _reader.Take("from") ? [Expression(), .. first] : first;
+            default:
+                var all = _reader.List(Expression);
+                return name != "substring" || _reader.Next == ")" ? all
+                    : [.. all, _reader.Take("from") ? Expression() : Number("1"), .. _reader.Take("for") ? (Term[])[Expression()] : []];
+        }
+
+        Term After(string word) => _reader.Take(word) ? Expression() : throw _reader.Unexpected();
+    }
+
+    private string Window()
+    {
+        var window = (_reader.Take("partition", "by") ? $"PARTITION BY {string.Join(", ", _reader.List(Key))}" : "") + OrderBy(Key);
+        while (_reader.Next != ")")
+        {
+            window += " " + (_reader.TakeAny(
+                "rows", "range", "groups", "between", "and", "unbounded", "preceding", "following", "current", "row") ?? Count());
+        }
+
+        return window;
+    }
+}

@@ -1,0 +1,106 @@
+-- PostgreSQL's functions and operators that have an equivalent in DuckDB's SQL. An entry reads: names (arguments) result = expression;
+--   a|b        one entry for each of the types
+--   'pattern'  a string constant that matches
+--   any        any type; all such arguments, and the elements of any[], get their common type
+--   @1, @2     an argument, or as the result its type. @0 is the name
+--   @{x}       the parentheses of an aggregate or window function around x, with its DISTINCT, ORDER BY, FILTER and OVER
+--   REFUSED    PostgreSQL has it, so that no other entry may be chosen in its place
+-- Arithmetic on numbers, comparisons and patterns are in Operators.cs.
+
++ - (int2|int4|int8|numeric|float4|float8) @1 = @0 @1;
+- (interval) @1 = - @1;
+~ (int2|int4|int8) @1 = ~ @1;
+& | (int2, int2) @1 = @1 @0 @2;
+& | (int4, int4) @1 = @1 @0 @2;
+& | (int8, int8) @1 = @1 @0 @2;
+abs (int2|int4|int8|numeric|float4|float8) @1 = abs(@1);
+sign ceil ceiling floor (numeric) numeric = @0(@1);
+sign ceil ceiling floor trunc sqrt ln log log10 sin cos tan asin acos atan cbrt (float8) float8 = @0(@1);
+round (float8) float8 = CASE WHEN abs(@1 - trunc(@1)) = 0.5 THEN 2 * round(@1 / 2) ELSE round(@1) END;
+exp (float8) float8 = CASE WHEN abs(@1) > 708 THEN error('Out of Range Error: the result of exp is too large or small') ELSE exp(@1) END;
+^ power pow (float8, float8) float8 =
+  CASE WHEN NOT isfinite(pow(@1, @2)) THEN error('Out of Range Error: a power is not a finite number') ELSE pow(@1, @2) END;
+sqrt ln log log10 exp (numeric) numeric = REFUSED;
+^ power pow (numeric, numeric) numeric = REFUSED;
+atan2 (float8, float8) float8 = atan2(@1, @2);
+pi random () float8 = @0();
+
+length char_length character_length (text) int4 = length(@1);
+octet_length (text) int4 = strlen(@1);
+length octet_length (bytea) int4 = octet_length(@1);
+ascii (text) int4 = ascii(@1);
+lower md5 (text) text = @0(@1);
+upper (text) text = replace(upper(replace(@1, 'ß', chr(0))), chr(0), 'ß');
+btrim (text) text = trim(@1, ' ');
+btrim (text, text) text = trim(@1, @2);
+ltrim rtrim (text) text = @0(@1, ' ');
+ltrim rtrim (text, text) text = @0(@1, @2);
+left right repeat (text, int4) text = @0(@1, @2);
+lpad rpad (text, int4) text = @0(@1, @2, ' ');
+lpad rpad (text, int4, text) text = @0(@1, @2, @3);
+replace translate (text, text, text) text = @0(@1, @2, @3);
+strpos position (text, text) int4 = strpos(@1, @2);
+starts_with (text, text) bool = starts_with(@1, @2);
+substr substring (text, int4) text = substr(@1, CASE WHEN @2 < 1 THEN 1 ELSE @2 END);
+substr substring (text, int4, int4) text = CASE
+  WHEN @3 < 0 THEN error('A substring cannot have a negative length.')
+  WHEN @2 < 1 AND @3 >= 0 THEN left(@1, greatest(0, @2 + @3 - 1)) ELSE substr(@1, @2, @3) END;
+substring (text, text) text = REFUSED;
+substring (text, text, text) text = REFUSED;
+split_part (text, '.+', int4) text =
+  CASE WHEN @3 = 0 THEN error('split_part counts from 1.') WHEN @1 || @2 || @3 IS NOT NULL THEN split_part(@1, @2, @3) END;
+
++ - (date, int4) date = @1 @0 @2;
++ (int4, date) date = @1 + @2;
+- (date, date) int4 = @1 - @2;
++ (date, time) timestamp = @1 + @2;
++ - (date, interval) timestamp = @1::TIMESTAMP @0 @2;
++ - (timestamp|timestamptz, interval) @1 = @1::TIMESTAMP @0 @2;
++ (interval, timestamp|timestamptz) @2 = @2::TIMESTAMP + @1;
++ (interval, date) timestamp = @2::TIMESTAMP + @1;
++ - (interval|time, interval) @1 = @1 @0 @2;
+- (time, time) interval = to_microseconds(epoch_us(@1) - epoch_us(@2));
+- (timestamp, timestamp) interval = @1 - @2;
+- (timestamptz, timestamptz) interval = @1::TIMESTAMP - @2::TIMESTAMP;
+* (interval, int8) interval = @1 * @2;
+* (int8, interval) interval = @1 * @2;
+now current_timestamp transaction_timestamp statement_timestamp () timestamptz = now();
+localtimestamp () timestamp = now();
+current_date () date = now();
+date (date|timestamp|timestamptz) date = @1;
+make_date (int4, int4, int4) date = CASE WHEN @1 < 1 THEN error('make_date needs a year from 1.') ELSE make_date(@1, @2, @3) END;
+to_timestamp (float8) timestamptz = to_timestamp(@1);
+timezone ('utc|(africa|america|asia|atlantic|australia|europe|indian|pacific)/.+', timestamptz) timestamp = timezone(@1, @2);
+timezone ('utc|(africa|america|asia|atlantic|australia|europe|indian|pacific)/.+', timestamp) timestamptz = timezone(@1, @2);
+date_trunc ('year|quarter|month|week|day|hour|minute|second', timestamp|timestamptz) @2 = date_trunc(@1, @2::TIMESTAMP);
+date_trunc ('year|quarter|month|week|day|hour|minute|second', timestamptz, 'utc') @2 = timezone(@3, date_trunc(@1, @2::TIMESTAMP));
+extract ('year|isoyear|quarter|month|week|day|dow|isodow|doy|epoch', date) numeric = date_part(@1, @2);
+extract ('hour|minute|second', date) numeric = REFUSED;
+extract ('year|isoyear|quarter|month|week|day|dow|isodow|doy|hour|minute', timestamp|timestamptz) numeric = date_part(@1, @2::TIMESTAMP);
+extract ('year|month|day|hour|minute', interval|time) numeric = date_part(@1, @2);
+extract ('second', timestamp|timestamptz|interval|time) numeric(6) = microsecond(@2) * 0.000001;
+extract ('epoch', timestamp|timestamptz|time) numeric(6) = epoch_us(@2) * 0.000001;
+extract ('epoch', interval) numeric(6) = epoch_us(@2) * 0.000001 + year(@2) * 453600;
+
+cardinality (any[]) int4 = len(@1);
+array_length (any[], int4) int4 = CASE WHEN @2 = 1 THEN nullif(len(@1), 0) END;
+array_position (any[], any) int4 = list_position(@1, @2);
+
+count () int8 = count@{*};
+count (any) int8 = count@{@1};
+sum (int2|int4) int8 = sum@{@1};
+sum (int8) numeric = sum@{@1};
+sum (numeric|float4|float8) @1 = sum@{@1};
+avg stddev stddev_samp stddev_pop variance var_samp var_pop (float4|float8) float8 = @0@{@1};
+stddev stddev_samp stddev_pop variance var_samp var_pop (int2|int4|int8|numeric) numeric = REFUSED;
+min max (int2|int4|int8|numeric|float4|float8|text|date|time|timestamp|timestamptz|interval) @1 = @0@{@1};
+bool_and every (bool) bool = bool_and@{@1};
+bool_or (bool) bool = bool_or@{@1};
+string_agg (text, '.*') text = string_agg@{@1, concat(@2)};
+array_agg (int2|int4|int8|numeric|float4|float8|text|bool|date|time|timestamp|timestamptz|uuid) @1[] = list@{@1};
+row_number rank dense_rank () int8 = @0@{};
+percent_rank cume_dist () float8 = @0@{};
+ntile (int4) int4 = ntile@{@1};
+lag lead first_value last_value (any) @1 = @0@{@1};
+lag lead (any, int4) @1 = CASE WHEN @2 IS NOT NULL THEN @0@{@1, @2} END;
+lag lead (any, int4, any) @1 = CASE WHEN @2 IS NOT NULL THEN @0@{@1, @2, @3} END;

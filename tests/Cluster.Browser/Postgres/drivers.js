@@ -1,0 +1,10 @@
+// Prints what node-postgres reads from the server at a URL.
+const client = new (require('pg').Client)(process.argv[2]);
+client.connect().then(async () => {
+    for (const [text, ...values] of [
+        ['SELECT count(*), sum(price) FROM goods WHERE id = ANY($1)', [1, 2]],
+        ['SELECT * FROM goods WHERE paid < $1 AND price > $2 AND fresh = $3 ORDER BY id', new Date('2026-06-01'), 5.251, false],
+        ["SELECT $1::jsonb, $2 = '\\xff5c'::bytea", { a: 1 }, Buffer.from([255, 92])],
+    ]) console.log(JSON.stringify((await client.query(text, values)).rows));
+    await client.end();
+});

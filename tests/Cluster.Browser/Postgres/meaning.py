@@ -1,0 +1,241 @@
+"""Sends the same statements to Cluster and to PostgreSQL. Arguments: a check, the two ports, and for some checks a seed and a count."""
+import math, random, re, sys
+from datetime import date
+from decimal import Decimal
+
+import psycopg
+
+CHECK, *PORTS = sys.argv[1:4]
+URLS = [f"postgresql://postgres@127.0.0.1:{port}/postgresql?gssencmode=disable" for port in PORTS]
+OURS, REAL = (psycopg.connect(url, autocommit=True, prepare_threshold=None) for url in URLS)
+
+# A capital letter stands for an expression of a type. Each list has the leaves first.
+GRAMMAR = {
+    "I": ("id ; qty ; small ; 0 ; 1 ; 2 ; -3 ; 7 ; null::int",
+          "I + I ; I - I * I ; I / I ; I % I ; - I ; abs(I) ; I & I ; mod(I, I) ; length(T) ; strpos(T, T) ; position(T in T) ; ascii(T) ;"
+          "D - D ; N::int ; F::int ; B::int ; I::text::int ; I + '2' ; octet_length(T) ; (array[I, I])[I] ;"
+          "array_position(array[T, T], T) ; (select max(o.qty) from goods o where o.id < I)"),
+    "N": ("price ; 0.5 ; -2.50 ; 1e2 ; 0.001 ; 12345.678 ; big::numeric",
+          "N + N ; N - I ; N * N ; N / N ; I / N ; N / 3 ; N % N ; - N ; round(N) ; round(N, 1) ; round(N, -1) ; trunc(N, 2) ;"
+          "abs(N) ; sign(N) ; F::numeric ; ratio::numeric ; N::numeric(12, 1) ; N::text::numeric ; coalesce(N, I) ; nullif(I, N) ;"
+          "ceil(N) ; floor(N) ; floor(N / 7) ; ceil(I / N) ; round(N / N, 3) ;"
+          "extract(second from S) ; extract(epoch from S) ; extract(epoch from V) ; extract(dow from D) ; extract(week from S) ;"
+          "extract(day from V) ; extract(hour from V) ; extract(second from V) ; extract(month from V) ; extract(epoch from D)"),
+    "F": ("rate ; ratio ; 0.5::float ; 2.5::float8 ; '1e15'::float8",
+          "F + F ; F * N ; F / I ; I - F ; F / F ; N::float ; N::real ; round(F) ; round(I) ; ceil(F) ; floor(I) ; trunc(F) ; sign(F) ;"
+          "ln(F) ; I ^ 2 ; power(F, 2) ; date_part('second', S) ; date_part('epoch', S) ; date_part('hour', D) ; F::text::float8 ;"
+          "coalesce(F, I) ; nullif(I, F) ; - F ; sqrt(F)"),
+    "T": ("city ; note ; 'a'::text ; ''::text ; 'ß'::text ; text 'o_' ; null::text",
+          "T || T ; T || I ; N || T ; upper(T) ; lower(T) ; trim(T) ; trim(leading 'Oa' from T) ; rtrim(T, T) ; left(T, I) ; right(T, I) ;"
+          "substr(T, I) ; substring(T from I for I) ; replace(T, T, T) ; translate(T, T, T) ; lpad(T, I % 9, T) ; rpad(T, I % 9) ; md5(T) ;"
+          "repeat(T, I % 3) ; split_part(T, '_', I) ; concat(T, I, B) ; concat_ws(T, T, D) ; F::text ; N::text ; S::text ; B::text ;"
+          "T::varchar(2) ; S::time::text"),
+    "D": ("sold ; date '2024-02-29'", "D + I ; D - I ; S::date ; D::text::date ; make_date(2026, 2, I)"),
+    "S": ("seen ; paid ; timestamp '2026-01-31 23:59:59.5' ; timestamptz '2026-03-29 02:30:00+02'",
+          "S + V ; S - V ; D + V ; V + S ; date_trunc('month', S) ; date_trunc('week', D) ; date_trunc('second', S) ; D::timestamp ;"
+          "S at time zone 'Europe/Oslo' ; S at time zone 'UTC' ; S::text::timestamp ; S + '1 day' ; to_timestamp(F)"),
+    "V": ("interval '1 month' ; interval '-36 hours' ; interval '1 year 2 days 03:04:05.6' ; interval '2' day",
+          "S - S ; V + V ; V - V ; - V ; V * I ; (I || ' days')::interval ; S::time - S::time"),
+    "B": ("fresh ; true ; null::bool",
+          "I = I ; I < N ; N = N ; N >= F ; F = F ; F = 0.1 ; T < T ; T = T ; D < S ; S > '2026-01-02' ; V > V ; V = V ; B and B or not B ;"
+          r"T like '%a\_b%' ; T like '_\%%' ; T not like '___' ; T ilike T ; T like '_!_%' escape '!' ; T ilike 'z_r%' ; T ~ '^O' ;"
+          r"T ~* 'o[^x]*$' ; T !~ '(?p)a.b|\d{2}' ; T ~ '(?p)a[^x]b' ; T ~ 'a.b' ; I in (I, N) ; T not in ('Oslo', T) ; I between I and N ;"
+          "I is null ; B is not true ; N is distinct from I ; I = any('{1,7}') ; I <> all(array[I, I]) ; I > any(array[I, N]) ;"
+          "I = any('{}') ; T like any(array['O%', T]) ; I in (select qty from goods) ; N > all(select qty from goods where id < 3) ;"
+          "B = B ; starts_with(T, T) ; exists (select 1 from goods o where o.qty = I + goods.id)"),
+}
+ANY = ["coalesce(X, X)", "nullif(X, X)", "greatest(X, X)", "least(X, X)", "case when B then X else X end", "case I when I then X end"]
+QUERIES = ["select X from goods order by id"] * 9 + [
+    "select id from goods where B order by X desc, id", "select distinct X from goods order by 1 desc",
+    "select X, count(*), sum(I), avg(I) from goods group by 1 order by 1", "select avg(N), sum(N), max(T), count(distinct X) from goods",
+    "select array_agg(I order by T desc, id) filter (where B), string_agg(distinct T, ','), bool_and(B) from goods",
+    "select rank() over (order by X desc), lag(N, 1, I) over (order by id), avg(I) over (partition by B order by I) from goods order by id",
+    "select I from goods union select N from goods except select I from goods order by 1",
+    "select v / 7, v from (select id, N as v from goods) s order by id",
+]
+
+EVERYDAY = r"""
+select count(*), sum(qty), avg(price), avg(price) / 100, round(100.0 * count(city) / count(*), 1), sum(big), min(sold) from goods
+select qty / 2, price / 7 / 3, round(rate::numeric, 5), round(0.5::float), 1, 'a', null, qty::text, 1::int8 from goods order by id
+select id as qty, qty + 1 as "Next" from public.goods where note like '%a\_b%' or city ~ '^O' order by qty desc
+select id % 2 as qty from goods group by qty, id % 2 having count(*) > 0 order by (1)
+select distinct on (city) city, id from goods order by city desc, id desc limit 3 offset 1
+select * from goods a full join (values (1.0, 'x'), (9.5, null)) b(id, tag) using (id) order by id
+select g.id, l.* from goods g left join lateral (select o.id from goods o where o.id > g.id order by 1 limit 1) l on true order by 1
+select a.id, c.id from (goods a join goods b on a.id = b.qty) cross join goods c order by 1, 2 fetch first 5 rows only
+with goods as (select -id as id from goods), b(n) as (select id from goods) select n, (select max(id) from public.goods) from b order by n
+(select id from goods order by id desc limit 2) union all select '7' union all select null order by id desc
+select * from generate_series(1, 3) n, unnest(array['a', 'b']) with ordinality u(v, i) order by 1, 3
+select d::date from generate_series(date '2026-01-30', date '2026-02-02', interval '1 day') d order by d
+select sum(qty) over (order by id rows between 1 preceding and current row), ntile(2) over (order by id) from goods order by id
+select 2^3^2, -2^2, 1<-1, 7*-1, not 1 = 2 is true, 'a' || 1 + 2, e'a\tb''', $$'$$, '\x00ff'::bytea, '{"a": 1}'::jsonb, .5 x
+select interval '-00:30:00', interval '1m', interval '2 mons -3 days 100:00', interval '-1.5 secs', interval '1 week', '1:30'::time
+select floor(extract(epoch from seen) / 300) * 300 as time, avg(qty) from goods group by 1 order by 1
+select "_"."id" from (select * from "public"."goods" "$Table") "_" where ((select 1) + 1) in ((select 2)) order by "_"."id"
+"""
+WRITES = """
+create table scratch as select id, qty / 2 as half, price, city from goods
+alter table scratch add column Weight float
+insert into scratch values (7, 2.5, 1.005, 12), (8, default, '3', null)
+insert into scratch (id, weight) select id + 10, price / 3 from goods
+update scratch s set half = s.id / 2, price = s.price / 3 from goods g where g.id = s.id and g.note like '%\\_%'
+with odd as (select id from goods where id / 2 * 2 <> id) delete from scratch using odd where odd.id + 10 = scratch.id
+merge into scratch s using goods g on g.id * 3 = s.id when matched and qty > 1 then delete when matched then update set half = 9 / 2 \
+when not matched then insert (id, city) values (id * 3, note)
+"""
+
+
+def plain(value):
+    return "NaN" if isinstance(value, float) and math.isnan(value) else value
+
+
+def answer(connection, query, values=None):
+    try:
+        cursor = connection.execute(query, values, binary=len(query) % 2)
+        if cursor.description is None:
+            return cursor.statusmessage if not query.startswith("create") else None
+        # Cluster has one type for strings.
+        columns = [(column.name, 25 if column.type_code == 1043 else column.type_code) for column in cursor.description]
+        return columns, [list(map(plain, row)) for row in cursor]
+    except psycopg.Error as error:
+        assert not connection.broken, (query, error)
+        return error
+
+
+def same(query, values=None):
+    ours, real = answer(OURS, query, values), answer(REAL, query, values)
+    assert ours == real, f"{query}\n{ours}\n{real}"
+
+
+def both(call):
+    ours, real = call(OURS), call(REAL)
+    assert ours == real, f"{ours}\n{real}"
+    return real
+
+
+def expand(text, depth, kind):
+    def expression(match):
+        own = kind if match[0] == "X" else match[0]
+        leaves, others = ([form.strip() for form in forms.split(";")] for forms in GRAMMAR[own])
+        is_leaf = depth == 0 or random.random() < 0.15
+        return "(" + expand(random.choice(leaves if is_leaf else others * 2 + ANY), depth - 1, own) + ")"
+
+    return re.sub(r"\b[INFTDSVBX]\b", expression, text)
+
+
+def check_random(seed, count):
+    random.seed(int(seed))
+    wrong, refused, equal = [], [], 0
+    for _ in range(int(count)):
+        query = expand(random.choice(QUERIES), random.choice([1, 1, 2, 2, 3]), random.choice("IINNNFFTTDSVBBB"))
+        ours, real = answer(OURS, query), answer(REAL, query)
+        equal += ours == real
+        if isinstance(ours, Exception):
+            refused += [] if isinstance(real, Exception) else [f"{query}\n  {ours.diag.message_primary}"]
+
+        # Either server may skip a part of an expression that does not affect the result, and with it an error in the data.
+        elif ours != real and not isinstance(real, psycopg.DataError):
+            wrong.append(f"{query}\n  {ours}\n  {real}")
+    print(f"{equal} equal, {len(refused)} refused, {len(wrong)} wrong", *sorted(refused, key=len), sep="\n", file=sys.stderr)
+    assert not wrong, "\n".join(sorted(wrong, key=len))
+    assert len(refused) < equal / 10
+
+
+def check_everyday():
+    for query in EVERYDAY.strip().splitlines():
+        same(query)
+    same("select id from goods where price > %s and sold = any(%s) and note <> %s order by id limit %s",
+         ["5.251", ["2026-01-01", "2026-01-02"], "x'; --\u00a0", 2])
+    for query in ["select 1 / (id - 1) from goods", "select rate / 0 from goods", "select price / 0 from goods", "select '1.5'::int",
+                  "select id from goods where city = 1", "select id from goods where qty", "select id as a, a + 1 from goods",
+                  "select id from goods a, goods b", "select 2147483647 + id from goods", "select price::text::int from goods"]:
+        assert both(lambda connection: isinstance(answer(connection, query), Exception)), query
+
+
+def check_writes():
+    for statement in WRITES.strip().splitlines():
+        same(statement)
+        same("select * from scratch order by id")
+
+
+def check_sqlalchemy():
+    import sqlalchemy as sa
+
+    def run(url):
+        engine = sa.create_engine(url)
+        c = sa.Table("goods", sa.MetaData(), autoload_with=engine).c
+        queries = [sa.select(c.qty // 2, c.qty / 3, c.price * Decimal("1.1"), c.city + "!", sa.extract("year", c.seen)).order_by(c.id),
+                   sa.select(c.id).where(c.note.contains("a_b", autoescape=True) | c.city.regexp_match("^O")).order_by(c.id),
+                   sa.select(c.city, sa.func.count(), sa.func.avg(c.price)).group_by(c.city).order_by(c.city.desc()).limit(3).offset(0),
+                   sa.select(c.id).where(c.id.in_([1, 2]), c.id.not_in([]), c.sold >= date(2026, 1, 2), c.city.icontains("RI"))]
+        with engine.connect() as connection:
+            return [connection.execute(query).all() for query in queries]
+
+    for driver in "psycopg", "psycopg2":
+        both(lambda connection: run(URLS[connection is REAL].replace(":", f"+{driver}:", 1)))
+
+
+def check_copy():
+    def export(connection):
+        with connection.cursor().copy(f"copy (select * from goods order by id) to stdout {options}") as copy:
+            return b"".join(copy)
+
+    def load(connection, content, columns=""):
+        with (cursor := connection.cursor()).copy(f"copy scratch {columns} from stdin {options}") as copy:
+            for start in range(0, len(content), 7):
+                copy.write(content[start:start + 7])
+        return cursor.rowcount
+
+    same("create table scratch as select * from goods limit 0")
+    for options in "(format binary)", "with csv header", "(format csv, delimiter ';', null 'Oslo')", "":
+        data = both(export)
+        both(lambda connection: load(connection, data))
+    for data, columns in (b"", ""), (b"8\t\\303\\xbc\\q\\\n\r\n\\.\r\n", "(id, note)"), (b"\\N\n\n", "(note)"):
+        both(lambda connection: load(connection, data, columns))
+    for data in b"9\n1.5\n", b"9\n1\t2\n", b"\xff\n":
+        try:
+            assert not load(OURS, data, "(id)")
+        except psycopg.DataError:
+            same("select * from scratch order by id, note")
+
+
+def check_cursors():
+    def read(connection):
+        with connection.transaction(), connection.cursor("big") as cursor:
+            cursor.execute("select n, md5(n::text) from generate_series(1, %s::int) n order by n", [500_000])
+            first = cursor.fetchmany(3)
+            cursor.scroll(499_990)
+            connection.execute("declare held cursor with hold for select id from goods order by id")
+            rest = cursor.fetchall()
+        return first, rest, [answer(connection, text) for text in ("fetch held", "fetch all in held", "fetch 1 held", "close held")]
+
+    both(read)
+    assert answer(OURS, "fetch held").sqlstate == "34000"
+
+
+def check_notices():
+    notices, duck = [], psycopg.connect(URLS[0], dbname="cluster")
+    duck.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+    assert [duck.execute("select 7 / 2 as n").fetchone() for _ in range(2)] == [(3.5,)] * 2
+    assert len(notices) == 1 and "database postgresql" in notices[0], notices
+
+
+def check_catalog():
+    """The parts of the catalog that DBeaver, Metabase, Grafana, Npgsql 4 and pgAdmin use."""
+    for query in [
+        "select relname, pg_get_partkeydef(oid) from pg_class where relname = 'goods'",
+        "select word from pg_get_keywords() where word <> all('{selected}'::text[]) and word = any('{select}')",
+        "select format('%s.', at.attname), (parse_ident('A.\"B\"'))[2] from pg_attribute at where at.attname = 'fresh'",
+        "select schemaname from pg_stat_user_tables where relname = 'goods'",
+        "select p[n] from string_to_array('a,b', ',') p, generate_series(array_lower(p, 1), 5 / 2) as n, pg_user order by n",
+        "select typname, proname from pg_type t join pg_proc p on p.oid = t.typreceive where t.oid in (23, 1007, 1700) order by t.oid",
+        "select count(*) from pg_replication_slots, pg_auth_members, pg_trigger, pg_shdescription, pg_stat_gssapi",
+        "select set_config(s.name, 'hex', false) from pg_show_all_settings() s where s.name = 'bytea_output'",
+    ]:
+        both(lambda connection: connection.execute(query).fetchall())
+
+
+try:
+    globals()[f"check_{CHECK}"](*sys.argv[4:])
+finally:
+    both(lambda connection: connection.execute("drop table if exists scratch").statusmessage)
