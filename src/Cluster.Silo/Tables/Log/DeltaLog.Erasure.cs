@@ -12,7 +12,9 @@ internal sealed partial class DeltaLog
         IEnumerable<StoredFile> listed, DateTimeOffset expiry, CancellationToken cancellationToken)
     {
         var old = Expired(listed, expiry);
-        var first = NewestCheckpoint(old).FirstOrDefault()?.Version + 1 ?? old.FirstOrDefault()?.Version ?? 0;
+
+        // Another engine may have deleted the first commits. No version before the next checkpoint can then be read.
+        var first = NewestCheckpoint(old).FirstOrDefault()?.Version + 1 ?? (old is [{ Version: 0 }, ..] ? 0 : long.MaxValue);
         return await ReadCommitsAsync(first, old.LastOrDefault()?.Version ?? -1, cancellationToken)
             .Where(commit => commit.Actions.Any(action => action.Remove is { DataChange: true }))
             .Select(commit => (long?)commit.Version).LastOrDefaultAsync(cancellationToken);
