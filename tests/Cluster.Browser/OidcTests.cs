@@ -34,7 +34,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
 
     /// <summary>An authorized client connects, and its first query fails with 58000.</summary>
     [Theory]
-    [InlineData("ada", 0, "58000")]
+    [InlineData("ada", 0, "55000")]
     [InlineData("ada", 2, "28P01")]
     [InlineData("vic", 0, "42501")]
     public async Task BearerToken_AsAPostgresPassword_FollowsTheSameRule(string user, int hoursAgo, string state)

@@ -135,7 +135,8 @@ internal sealed partial class Translator
         while (_reader.Next != ")")
         {
             window += " " + (_reader.TakeAny(
-                "rows", "range", "groups", "between", "and", "unbounded", "preceding", "following", "current", "row") ?? Count());
+                "rows", "range", "groups", "between", "and", "unbounded", "preceding", "following", "current", "row")
+                ?? Casts.Implicit(Expression(Rank.And), PgType.Int8).Sql);
         }
 
         return window;

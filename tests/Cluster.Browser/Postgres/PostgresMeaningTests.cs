@@ -36,7 +36,7 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
         var outputs = await Task.WhenAll(servers.Ports.Select(async port =>
         {
             await using var run = ProgramRun.StartInstalled(
-                program, Repository.Root, [Script(script), $"postgresql://postgres@127.0.0.1:{port}/postgresql"]);
+                program, Path.GetTempPath(), [Script(script), $"postgresql://postgres@127.0.0.1:{port}/postgresql"]);
             return await run.SucceedAsync();
         }));
 

@@ -66,6 +66,7 @@ select a.id, c.id from (goods a join goods b on a.id = b.qty) cross join goods c
 with goods as (select -id as id from goods), b(n) as (select id from goods) select n, (select max(id) from public.goods) from b order by n
 (select id from goods order by id desc limit 2) union all select '7' union all select null order by id desc
 select * from generate_series(1, 3) n, unnest(array['a', 'b']) with ordinality u(v, i) order by 1, 3
+select generate_series from generate_series(timestamp '2026-01-31', '2026-05-01', '1 month') order by 1
 select d::date from generate_series(date '2026-01-30', date '2026-02-02', interval '1 day') d order by d
 select sum(qty) over (order by id rows between 1 preceding and current row), ntile(2) over (order by id) from goods order by id
 select 2^3^2, -2^2, 1<-1, 7*-1, not 1 = 2 is true, 'a' || 1 + 2, e'a\tb''', $$'$$, '\x00ff'::bytea, '{"a": 1}'::jsonb, .5 x
@@ -150,6 +151,7 @@ def check_everyday():
                   "select id from goods where city = 1", "select id from goods where qty", "select id as a, a + 1 from goods",
                   "select id from goods a, goods b", "select 2147483647 + id from goods", "select price::text::int from goods"]:
         assert both(lambda connection: isinstance(answer(connection, query), Exception)), query
+    assert answer(OURS, "select count(*) over (order by price range 5.25 preceding) from goods").sqlstate == "42804"
 
 
 def check_writes():
