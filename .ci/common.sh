@@ -60,7 +60,7 @@ install_referees() {
 install_drivers() {
   echo "== PostgreSQL drivers"
   if [ -z "${CLUSTER_DRIVERS_PYTHON:-}" ] && command -v micromamba >/dev/null; then
-    micromamba create -yq -p "$results/drivers" -c conda-forge python=3.10 asyncpg adbc-driver-postgresql pyarrow
+    micromamba create -yq -p "$results/drivers" -c conda-forge python=3.10 asyncpg adbc-driver-postgresql importlib_resources pyarrow
     export CLUSTER_DRIVERS_PYTHON="$results/drivers/bin/python"
   fi
   if [ -z "${CLUSTER_DRIVERS_NODE:-}" ] && command -v npm >/dev/null; then
