@@ -33,7 +33,6 @@ def define(features, fields=None, **settings):
 
 
 def data(rows, shop, key="shop", **statistics):
-    """With several row groups, deltalake 1.5 reads a file in parallel and deletes the wrong rows."""
     path = ROOT / f"{uuid.uuid4()}.parquet"
     ROOT.mkdir(parents=True, exist_ok=True)
     pq.write_table(rows, path)
@@ -69,13 +68,18 @@ def summary(version=None):
 
 
 def deletion_vectors():
-    """The last vector has each kind of container: a run, a bitmap and an array."""
+    """The last vector has each kind of container: a run, a bitmap and an array.
+
+    deltalake 1.5 sometimes deletes the wrong rows of a file with more than 8,192. It confirms the counts, and Python computes the sums.
+    """
     whole = data(numbers(200_000), "a")
-    few, many = without(whole, [3, 4]), without(whole, [*range(3, 150_000), *range(150_001, 190_000, 3), 199_999], inline=False)
+    deleted = [[], [3, 4], [*range(3, 150_000), *range(150_001, 190_000, 3), 199_999]]
+    few, many = without(whole, deleted[1]), without(whole, deleted[2], inline=False)
     commit(0, *define(["deletionVectors"]), {"add": data(numbers(5), "b")}, {"add": whole})
     commit(1, {"add": few}, {"remove": whole})
     commit(2, {"remove": few}, {"add": many})
-    summaries = [summary(version) for version in range(3)]
+    kept = [[*range(5), *set(range(200_000)).difference(rows)] for rows in deleted]
+    summaries = [f"{summary(version).split()[0]} {sum(ids)} {sum(i % 7 for i in ids)} a b" for version, ids in enumerate(kept)]
     pq.write_table(numbers(200_000), ROOT / whole["path"], row_group_size=50_000)
     return summaries
 
