@@ -32,7 +32,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         Assert.Equal(status, (await provider.Dashboard.Http.SendAsync(request, Cancel)).StatusCode);
     }
 
-    /// <summary>An authorized client connects, and its first query fails with 58000.</summary>
+    /// <summary>An authorized client connects, and its first query fails with 55000.</summary>
     [Theory]
     [InlineData("ada", 0, "55000")]
     [InlineData("ada", 2, "28P01")]
