@@ -9,8 +9,9 @@ public sealed class SafeFunctionsTests
     [Fact]
     public void Scalars_AreNeitherVolatileNorAggregates()
     {
-        Assert.Empty(SafeFunctions.Scalars.Except(Functions("function_type IN ('scalar', 'macro')")).Except(["unnest"]));
-        Assert.Empty(SafeFunctions.Scalars.Intersect(Functions("function_type = 'aggregate' OR stability <> 'CONSISTENT'")));
+        // The worker adds pg_compute. DuckDB calls error volatile, but it fails in the same way on every silo.
+        Assert.Empty(SafeFunctions.Scalars.Except(Functions("function_type IN ('scalar', 'macro')")).Except(["unnest", "pg_compute"]));
+        Assert.Equal(["error"], SafeFunctions.Scalars.Intersect(Functions("function_type = 'aggregate' OR stability <> 'CONSISTENT'")));
     }
 
     [Fact]
