@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using Cluster.Silo;
 using Cluster.Sql;
+using Cluster.Tests.Locks;
 using DuckDB.NET.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
 using static Cluster.Tests.Sql.Statements.SqlSteps;
 
 namespace Cluster.Tests.Sql.Statements;
@@ -20,11 +22,14 @@ public sealed class RandomChangeTests
 
     private static async Task RunAsync(int seed, int statements, int kills)
     {
+        // Orleans' memory storage would lose the catalog with a killed silo.
+        var storage = new SharedStorage();
         await using var cluster = new SqlCluster
         {
             SiloCount = 3,
             LosesASilo = kills > 0,
-            Services = services => services.Configure<ClusterSqlOptions>(options => (options.SplitBytes, options.FileBytes) = (0, 8 << 10)),
+            Services = services => services.AddKeyedSingleton<IGrainStorage>("Default", storage)
+                .Configure<ClusterSqlOptions>(options => (options.SplitBytes, options.FileBytes) = (0, 8 << 10)),
         };
         await cluster.InitializeAsync();
         using var referee = new DuckDBConnection("DataSource=:memory:");
