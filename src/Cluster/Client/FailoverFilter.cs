@@ -83,7 +83,7 @@ internal sealed partial class FailoverFilter(
     private bool IsOver(Call call) => time.GetElapsedTime(call.Start) >= call.Deadline;
 
     /// <summary>Whether the failure came from the transport rather than from the grain.</summary>
-    private static bool IsTransport(Exception? failure) =>
+    public static bool IsTransport(Exception? failure) =>
         failure is OrleansMessageRejectionException or ConnectionFailedException or GatewayTooBusyException;
 
     /// <summary>A call from its start to its deadline, over all attempts.</summary>

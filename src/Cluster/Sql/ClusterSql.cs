@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Client;
 using Cluster.Shared;
 using Orleans.Runtime;
 
@@ -229,13 +230,13 @@ public sealed class ClusterSql
 
                 answered = TimeProvider.System.GetTimestamp();
             }
-            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
+            catch (Exception e) when ((e is TimeoutException or OutcomeUnknownException || FailoverFilter.IsTransport(e))
                 && TimeProvider.System.GetElapsedTime(answered) < RetryTimeout)
             {
                 // The silo is dead or unreachable. The next call finds the query's new silo.
                 await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
-            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException)
+            catch (Exception e) when (e is TimeoutException || FailoverFilter.IsTransport(e))
             {
                 throw new ClusterUnreachableException(
                     $"No silo has answered the query for {RetryTimeout.TotalSeconds:0} s. Run it again when the cluster is healthy.", e);
