@@ -13,21 +13,26 @@ internal static class MergeCommand
     {
         var megabytes = new Option<int>("--mb") { Description = "Size of the table's files.", DefaultValueFactory = _ => 200 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
-        var command = new Command("merge", "MERGE of one row, of recent rows and of scattered rows, beside deltalake.") { megabytes, runs };
-        command.SetAction((arguments, token) => RunAsync(arguments.GetValue(megabytes) * 1_000_000L, arguments.GetValue(runs), token));
+        var alone = new Option<bool>("--alone") { Description = "Leave deltalake out." };
+        var command = new Command("merge", "MERGE of one row, of recent rows and of scattered rows, beside deltalake.")
+        {
+            megabytes, runs, alone,
+        };
+        command.SetAction((arguments, token) =>
+            RunAsync(arguments.GetValue(megabytes) * 1_000_000L, arguments.GetValue(runs), arguments.GetValue(alone), token));
         return command;
     }
 
-    private static async Task RunAsync(long bytes, int runs, CancellationToken cancellationToken)
+    private static async Task RunAsync(long bytes, int runs, bool isAlone, CancellationToken cancellationToken)
     {
         using var folder = new TemporaryFolder();
         var (rows, file) = (bytes / BytesPerRow, folder.File("rows.parquet"));
-        await using var peer = new PeerProcess(folder.Path, "merge.py");
+        await using var peer = isAlone ? null : new PeerProcess(folder.Path, "merge.py");
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken);
         var sql = (await silos.ConnectAsync(cancellationToken)).Sql;
         Write(file, 0, rows, 1);
         await sql.ExecuteAsync($"CREATE TABLE sales AS FROM read_parquet({file})", cancellationToken);
-        await peer.QueryAsync(file, cancellationToken);
+        await (peer?.QueryAsync(file, cancellationToken) ?? Task.CompletedTask);
         foreach (var (name, first, end, step) in new[]
         {
             ("one row", rows / 2, (rows / 2) + 1, 1), ("the last 1%", rows * 199 / 200, rows * 201 / 200, 1),
@@ -36,9 +41,8 @@ internal static class MergeCommand
         {
             Write(file, first, end, step);
             var plan = "";
-            IContender[] contenders =
+            List<IContender> contenders =
             [
-                new LakeContender("deltalake", [peer.Id], async token => $"{(await peer.QueryAsync(file, token))[0][0]}"),
                 new LakeContender("Cluster", [silos.Silos[0].Id], async token =>
                 {
                     var merged = await sql.ExecuteAsync($"""
@@ -49,6 +53,12 @@ internal static class MergeCommand
                     return $"{merged.Rows}";
                 }),
             ];
+            if (peer is not null)
+            {
+                contenders.Insert(
+                    0, new LakeContender("deltalake", [peer.Id], async token => $"{(await peer.QueryAsync(file, token))[0][0]}"));
+            }
+
             var measurements = await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
             Report.Print($"MERGE of {name}, {bytes / 1e6:F0} MB, {runs} alternating runs. {plan}", measurements, bytes);
         }
