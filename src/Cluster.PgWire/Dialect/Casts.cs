@@ -73,9 +73,11 @@ internal static class Casts
     {
         var all = Unify([.. items, element is null ? Term.Untyped(null) : Convert(Term.Untyped(null), element)]);
         return all[0].Type!.Element is null && all[0].Type!.DuckName != "JSON"
-            ? all[0].Like($"CAST([{Term.List(all.SkipLast(1))}] AS {all[0].DuckType}[])")
-                with
-            { Type = all[0].Type!.ToArray(), Items = items }
+            ? all[0].Like($"CAST([{Term.List(all.SkipLast(1))}] AS {all[0].DuckType}[])") with
+            {
+                Type = all[0].Type!.ToArray(),
+                Items = items,
+            }
             : throw Translator.Refusal("an array of arrays or of JSON");
     }
 
