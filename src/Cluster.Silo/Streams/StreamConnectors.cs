@@ -33,6 +33,8 @@ internal static class StreamConnectors
         [typeof(TableRows<>)] = typeof(TableSource<>),
         [typeof(PostgresRows<>)] = typeof(PostgresRowSource<>),
         [typeof(PostgresChanges<>)] = typeof(PostgresChangeSource<>),
+        [typeof(PostgresTables)] = typeof(PostgresTextSource),
+        [typeof(PostgresTables<>)] = typeof(PostgresRecordSource<>),
         [typeof(ViewChanges<>)] = typeof(ViewChangeSource<>),
         [typeof(RegisterChanges<>)] = typeof(RegisterSource<>),
         [typeof(NumberSequence)] = typeof(NumberSource),
@@ -47,6 +49,8 @@ internal static class StreamConnectors
         [typeof(PostgresOutput<>)] = typeof(PostgresSink<>),
         [typeof(RegisterOutput<>)] = typeof(RegisterSink<>),
         [typeof(TableOutput<>)] = typeof(TableSink<>),
+        [typeof(KeyedTableOutput<>)] = typeof(TableSink<>),
+        [typeof(MirrorOutput)] = typeof(MirrorSink),
     };
 
     /// <summary>Creates the source for a description.</summary>

@@ -34,6 +34,10 @@ internal sealed record TableWrite(
     /// <summary>Whether the rows do not depend on the table's. Such an append need not fail another engine's DELETE or MERGE.</summary>
     [Id(1)]
     public bool IsBlind { get; init; }
+
+    /// <summary>The <see cref="Retention.FilesSetting"/> of a new table, or null for the default.</summary>
+    [Id(2)]
+    public string? FileRetention { get; init; }
 }
 
 /// <summary>The version that a write committed, and the number of rows that it added.</summary>

@@ -83,11 +83,15 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             throw new TableException($"The table {write.Name} {conflict}");
     }
 
-    private static IEnumerable<LogAction> Define(TableSchema schema, LogState? earlier, DateTimeOffset now)
+    private static IEnumerable<LogAction> Define(TableWrite write, TableSchema schema, LogState? earlier, DateTimeOffset now)
     {
+        var settings = new Dictionary<string, string?> { [Retention.LogSetting] = $"interval {Retention.Standard.Days} days" };
+        if (write.FileRetention is not null)
+            settings[Retention.FilesSetting] = write.FileRetention;
+
         var metadata = earlier?.Metadata ?? new($"{Guid.NewGuid()}", new("parquet", new Dictionary<string, string?>()))
         {
-            Configuration = new Dictionary<string, string?> { [Retention.LogSetting] = $"interval {Retention.Standard.Days} days" },
+            Configuration = settings,
             CreatedTime = now.ToUnixTimeMilliseconds(),
         };
         string[] partitions = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)];
@@ -114,7 +118,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         return
         [
             LogAction.Describing(operation, files.Sum(file => file.Rows ?? 0), isAppend && write.IsBlind, now),
-            .. isAppend ? [] : Define(schema, table?.State, now),
+            .. isAppend ? [] : Define(write, schema, table?.State, now),
             new() { Txn = progress with { LastUpdated = now.ToUnixTimeMilliseconds() } },
             .. files.Select(file => LogAction.Adding(file, changesData: true, now)),
         ];

@@ -31,7 +31,7 @@ public sealed class ClusterStreams
         ArgumentNullException.ThrowIfNull(source);
         var node = EventNode<T>.Of(source);
         node.Owner = this;
-        return new(node);
+        return new(source is LiveRows<T> ? new LiveRowsNode<T>(new NodeParts([node], [], node.Parts.Settings)) : node);
     }
 
     /// <summary>Gets a handle to the stream with the given name, without contacting the cluster.</summary>

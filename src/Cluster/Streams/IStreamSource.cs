@@ -15,6 +15,9 @@ internal interface IStreamSource<T>
     /// <summary>Whether the source is a path that matches no file, not even an empty one.</summary>
     ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => new(false);
 
+    /// <summary>Describes a position within a database's snapshot or transaction. Null if results may be shown at the position.</summary>
+    string? ProgressAt(string? position) => null;
+
     /// <summary>Opens a part at a <see cref="IStreamReader{T}.Position"/>, or at its beginning if the position is null.</summary>
     ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken);
 }

@@ -39,6 +39,10 @@ public sealed record StreamStatus
     [Id(40)]
     public string? Query { get; init; }
 
+    /// <summary>Gets how far the stream has read a database's snapshot or a very large transaction, or null if it is in neither.</summary>
+    [Id(41)]
+    public string? Progress { get; init; }
+
     /// <summary>Gets the time the stream was first started.</summary>
     [Id(3)]
     public required DateTimeOffset StartedAt { get; init; }

@@ -93,7 +93,7 @@ internal sealed partial class PlanningSession(
         {
             throw Refusal.Of(
                 $"it joins {view.Name}, a view that another stream keeps changing",
-                "Join the two views in an ordinary query, or copy the view with CREATE TABLE ... AS.");
+                $"Read it with follow_view('{view.Name}'), or copy it with CREATE TABLE ... AS.");
         }
 
         question = bound.Question;

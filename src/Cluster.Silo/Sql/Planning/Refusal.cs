@@ -5,5 +5,9 @@ namespace Cluster.Silo.Sql.Planning;
 /// <summary>Errors for queries that no stream can keep up to date.</summary>
 internal static class Refusal
 {
-    public static TableException Of(string reason, string remedy) => new($"This query cannot run as a stream: {reason}. {remedy}");
+    private const string Prefix = "This query cannot run as a stream: ";
+
+    public static TableException Of(string reason, string remedy) => new($"{Prefix}{reason}. {remedy}");
+
+    public static bool Is(TableException error) => error.Message.StartsWith(Prefix, StringComparison.Ordinal);
 }

@@ -70,6 +70,9 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             throw Refusal.Of($"streams have no window function {unknown["function"].Text("function_name")}", TimeWindows.Usage);
         }
 
+        if (root.Nodes().Any(node => node["function"].Text("function_name") is "session" or "watermark"))
+            throw Refusal.Of("sessions and watermarks need the rows", TimeWindows.Usage);
+
         // A source in the arguments of a window function is not a second one.
         var sources = root.Nodes()
             .Where(node => (IsSource(node["function"]) || TimeWindows.IsCall(node)) && !node.Above().Any(TimeWindows.IsCall)).ToList();
@@ -232,7 +235,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             "Name that column with AS, and cast it.");
     }
 
-    private static void CheckUnique(IEnumerable<string> names, string owner, string remedy)
+    internal static void CheckUnique(IEnumerable<string> names, string owner, string remedy)
     {
         if (ClearNames.Repeated(names) is { } twice)
             throw Refusal.Of($"its {owner} would have two columns called {twice}", remedy);

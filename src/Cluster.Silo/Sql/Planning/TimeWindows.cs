@@ -34,16 +34,9 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
             throw Refusal.Of($"{function} does not take these arguments", Usage);
         }
 
-        var size = await SpanAsync(unnamed[^1], "size", session).ConfigureAwait(false);
-        var every = await SpanAsync(unnamed[1], "step", session).ConfigureAwait(false);
-        if (every > size || size > every * MaxOverlap)
-            throw Refusal.Of($"the size of a hopping window must be 1 to {MaxOverlap} times its step", Usage);
-
+        var (size, every) = await SizesAsync(unnamed, session).ConfigureAwait(false);
         var time = await TimeAsync(unnamed[0], source, session).ConfigureAwait(false);
-        var last = $"time_bucket({Interval(every)}, make_timestamp({time}))";
-        var start = every == size
-            ? last
-            : $"unnest(coalesce(range({last}, make_timestamp({time}) - {Interval(size)}, {Interval(-every)}), [NULL]))";
+        var start = StartOf(time, size, every);
         var rows = await session.ParseAsync(
             $"SELECT *, window_start + {Interval(size)} AS window_end FROM (SELECT *, {start} AS window_start FROM source)")
             .ConfigureAwait(false);
@@ -57,36 +50,59 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
             : null;
     }
 
-    private static string Interval(long microseconds) => string.Create(CultureInfo.InvariantCulture, $"to_microseconds({microseconds})");
+    public static string Interval(long microseconds) => string.Create(CultureInfo.InvariantCulture, $"to_microseconds({microseconds})");
 
-    private static async Task<string> TimeAsync(JsonNode time, JsonObject source, PlanningSession session)
+    /// <summary>Reads the size and the step from the arguments that begin with the time.</summary>
+    public static async Task<(long Size, long Every)> SizesAsync(List<JsonNode> arguments, PlanningSession session)
+    {
+        var size = await SpanAsync(arguments[^1], "size", session).ConfigureAwait(false);
+        var every = await SpanAsync(arguments[1], "step", session).ConfigureAwait(false);
+        return every > size || size > every * MaxOverlap
+            ? throw Refusal.Of($"the size of a hopping window must be 1 to {MaxOverlap} times its step", Usage)
+            : (size, every);
+    }
+
+    /// <summary>An expression that gives the start of each window of a time in microseconds.</summary>
+    public static string StartOf(string time, long size, long every)
+    {
+        var last = $"time_bucket({Interval(every)}, make_timestamp({time}))";
+        return every == size ? last
+            : $"unnest(coalesce(range({last}, make_timestamp({time}) - {Interval(size)}, {Interval(-every)}), [NULL]))";
+    }
+
+    public static async Task<string> TimeAsync(JsonNode time, JsonObject source, PlanningSession session)
     {
         var type = (await session.DescribeAsync(QueryTree.Select([time.DeepClone()], source.DeepClone())).ConfigureAwait(false))[0].Type;
         var text = await session.ExpressionAsync(time).ConfigureAwait(false);
-        return type switch
-        {
-            _ when !time.Nodes().Any(node => node.Class() == "COLUMN_REF") =>
-                throw Refusal.Of($"the event time {text} is a constant", "Name a column, without single quotes."),
-
-            // A cast to TIMESTAMP would ignore the offset in the text.
-            "VARCHAR" => $"epoch_us(CAST({text} AS TIMESTAMPTZ))",
-            "DATE" or "TIMESTAMP" or "TIMESTAMP WITH TIME ZONE" => $"epoch_us({text})",
-            "TIMESTAMP_S" or "TIMESTAMP_MS" or "TIMESTAMP_NS" => $"epoch_us(CAST({text} AS TIMESTAMP))",
-            _ => throw Refusal.Of(
-                $"the event time {text} is of type {type}", "Convert it to a timestamp, as epoch_ms(...) and to_timestamp(...) do."),
-        };
+        return time.Nodes().Any(node => node.Class() == "COLUMN_REF")
+            ? MicrosOf(text, type)
+            : throw Refusal.Of($"the event time {text} is a constant", "Name a column, without single quotes.");
     }
 
-    private static async Task<long> SpanAsync(JsonNode value, string name, PlanningSession session)
+    public static string MicrosOf(string time, string type) => type switch
+    {
+        // A cast to TIMESTAMP would ignore the offset in the text.
+        "VARCHAR" => $"epoch_us(CAST({time} AS TIMESTAMPTZ))",
+        "DATE" or "TIMESTAMP" or "TIMESTAMP WITH TIME ZONE" => $"epoch_us({time})",
+        "TIMESTAMP_S" or "TIMESTAMP_MS" or "TIMESTAMP_NS" => $"epoch_us(CAST({time} AS TIMESTAMP))",
+        _ => throw Refusal.Of(
+            $"the event time {time} is of type {type}", "Convert it to a timestamp, as epoch_ms(...) and to_timestamp(...) do."),
+    };
+
+    public static async Task<long> SpanAsync(JsonNode value, string name, PlanningSession session) =>
+        await LengthAsync(value, session).ConfigureAwait(false) is { } span && span >= (name == "lateness" ? 0 : 1)
+            ? span
+            : throw Refusal.Of(
+                $"a window's {name} must be a positive interval of at most {MaxDays} days, without months or years",
+                "Write it like INTERVAL 5 MINUTE. For months, group by date_trunc('month', time).");
+
+    /// <summary>A constant interval in microseconds; null if it is none, has months, or is too long.</summary>
+    public static async Task<long?> LengthAsync(JsonNode value, PlanningSession session)
     {
         var text = await session.ExpressionAsync(value).ConfigureAwait(false);
         var row = await session.RowAsync(
             $"SELECT if(year(span) = 0 AND month(span) = 0, epoch_us(span), NULL) FROM (SELECT TRY_CAST({text} AS INTERVAL) AS span)")
             .ConfigureAwait(false);
-        return row[0] is long span && span >= (name == "lateness" ? 0 : 1) && span <= MaxDays * TimeSpan.MicrosecondsPerDay
-            ? span
-            : throw Refusal.Of(
-                $"a window's {name} must be a positive interval of at most {MaxDays} days, without months or years",
-                "Write it like INTERVAL 5 MINUTE. For months, group by date_trunc('month', time).");
+        return row[0] is long span && Math.Abs(span / 2) <= MaxDays * TimeSpan.MicrosecondsPerDay / 2 ? span : null;
     }
 }

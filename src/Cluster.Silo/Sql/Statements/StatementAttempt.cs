@@ -30,6 +30,15 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
 
     public bool IsPermitted => _permit.Task.IsCompleted;
 
+    /// <summary>An attempt that the silo makes for a stream, whose creator's access was checked.</summary>
+    public static StatementAttempt OfSilo()
+    {
+        var attempt = new StatementAttempt(
+            new(Guid.NewGuid(), new("", new byte[sizeof(int)], "", int.MaxValue), StatementPurpose.Execute), null);
+        attempt.Permit();
+        return attempt;
+    }
+
     public void Permit() => _permit.TrySetResult();
 
     /// <summary>Waits until the client lets this attempt commit. Until then, the attempt must change nothing that readers see.</summary>

@@ -30,21 +30,21 @@ internal sealed class TableStatements(
     public async Task<SqlStatementResult> OptimizeAsync(OptimizeTable optimize, StatementAttempt attempt, CancellationToken stop)
     {
         names.CheckAccess(optimize.Name, (await catalog.FindAsync(optimize.Name, stop).ConfigureAwait(false))?.Location, attempt);
-        var (removed, added) = await maintenance.CompactAsync(optimize.Name, MergeAsync, stop).ConfigureAwait(false);
+        var (removed, added) = await maintenance.CompactAsync(optimize.Name, MergerFor(attempt), stop).ConfigureAwait(false);
         return new SqlStatementResult
         {
             Message = removed == 0
                 ? $"{optimize.Name} has no small files to merge."
                 : $"Merged {Count(removed, "file")} of {optimize.Name} into {Count(added, "file")}.",
         };
-
-        async Task<IReadOnlyList<TableFile>> MergeAsync(TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken token)
-        {
-            var stored = await table.LocateAsync(files, token).ConfigureAwait(false);
-            return await RewriteAsync(new(table.Location, table.Schema), files, stored, files[0].PartitionValues, attempt, token)
-                .ConfigureAwait(false);
-        }
     }
+
+    public FileRewrite MergerFor(StatementAttempt attempt) => async (table, files, stop) =>
+    {
+        var stored = await table.LocateAsync(files, stop).ConfigureAwait(false);
+        return await RewriteAsync(new(table.Location, table.Schema), files, stored, files[0].PartitionValues, attempt, stop)
+            .ConfigureAwait(false);
+    };
 
     public async Task<SqlStatementResult> VacuumAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
     {

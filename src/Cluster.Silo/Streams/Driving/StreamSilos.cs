@@ -12,8 +12,16 @@ internal sealed class StreamSilos(
     StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping)
         : IStreamSilos
 {
+    private const int BacklogEvents = 20_000;
+
     /// <summary>An epoch's length.</summary>
     private static readonly TimeSpan EpochInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The length while a followed database changes, unless each epoch is a commit to a table.</summary>
+    private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The length while such tables catch up. An epoch then rewrites most files, however many changes it has.</summary>
+    private static readonly TimeSpan LongInterval = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
@@ -26,9 +34,12 @@ internal sealed class StreamSilos(
     private StreamGraph? _graph;
     private StreamDriver? _driver;
     private List<EventInput> _inputs = [];
+    private Task _deleting = Task.CompletedTask;
     private Task _left = Task.CompletedTask;
     private Exception? _problem;
     private bool _isNewRun;
+    private bool _followsDatabase;
+    private bool _hasShortEpochs;
     private long _ending;
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
@@ -43,6 +54,11 @@ internal sealed class StreamSilos(
 
     /// <summary>Whether the driver waits for its assembly, a source, a sink or an operator, and ends no epoch meanwhile.</summary>
     public bool IsStuck => _problem is not null || Trouble is not null;
+
+    /// <inheritdoc cref="StreamStatus.Progress"/>
+    public string? ProgressOf(StreamRecord record) => _inputs
+        .Select((input, source) => input.ProgressAt(record.Parts.GetValueOrDefault(new AssignedPart(source, "changes", null).Key)))
+        .FirstOrDefault(progress => progress is not null);
 
     /// <inheritdoc cref="StreamDriver.Reports"/>
     public IReadOnlyList<EpochReport> Reports => _driver?.Reports ?? [];
@@ -74,7 +90,11 @@ internal sealed class StreamSilos(
         await using var sinks = new StreamSinks(code, connections);
         (_sinks, _graph) = (sinks, new StreamGraph(code, sinks, services.Time));
         _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));
+        _followsDatabase = code.Sources.Any(source => source.EventType == typeof(RowChange<DatabaseRow>));
+        _hasShortEpochs = _followsDatabase && !code.Outputs.Any(
+            output => output is { TakesDeadLetters: false, Sink: ITableOutput or MirrorOutput or SqlSink { IsTable: true } });
         await _driver.RunAsync();
+        await _deleting;
         if (Record.Phase != StreamPhase.Running)
             await CloseAsync();
     }
@@ -84,7 +104,13 @@ internal sealed class StreamSilos(
 
     public Task<bool> SaveAsync(StreamRecord record) => storage.WriteAsync(stream with { Record = record }, stopping);
 
-    public Task DeleteAsync(IReadOnlyList<string> documents) => _documents.DeleteAsync(documents);
+    /// <summary>A full snapshot frees hundreds of documents, which would delay a short epoch. The next deletion waits instead.</summary>
+    public async Task DeleteAsync(IReadOnlyList<string> documents)
+    {
+        await _deleting;
+        _deleting = Task.Run(() => _documents.DeleteAsync(documents));
+        await (_hasShortEpochs ? Task.CompletedTask : _deleting);
+    }
 
     public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => RepeatAsync(async () =>
     {
@@ -150,7 +176,11 @@ internal sealed class StreamSilos(
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
 
         // The first epoch of a run is short, so that results resume quickly after a crash.
-        var pause = Task.Delay(Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause : EpochInterval, services.Time, stopping);
+        var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause
+            : _hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0) ? ShortInterval
+            : _followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }) ? LongInterval
+            : EpochInterval;
+        var pause = Task.Delay(interval, services.Time, stopping);
 
         // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));

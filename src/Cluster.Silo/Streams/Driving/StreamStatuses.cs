@@ -17,11 +17,12 @@ internal static class StreamStatuses
         var problem = driver?.Held is null ? record.Error ?? driver?.Problem : driver.Problem;
         var silence = reports.OrderBy(report => report.SilentClock).Select(report => report.Silence).OfType<string>().Take(1)
             .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of "
-                + (plan.Sql is null ? "WithTime." : "idle => INTERVAL ... in tumble or hop."));
+                + (plan.Sql is null ? "WithTime." : "idle => INTERVAL ... in its window or watermark."));
         return new StreamStatus
         {
             Name = plan.Name,
             Query = plan.Sql,
+            Progress = driver?.ProgressOf(record),
             State = record.Phase switch
             {
                 StreamPhase.Running => StreamState.Running,

@@ -112,17 +112,19 @@ internal sealed class StreamServices(
 
         public IStreamSource<T> Open<T>(StreamSource<T> source)
         {
-            var input = source is PushedEvents<T> pushed ? plan.Of(PieceKind.Source).First(piece => piece.Name == pushed.Name) : null;
+            var input = source is PushedEvents<T> pushed ? InputNamed(pushed.Name) : null;
             if (input is not null)
                 source = new PushedEvents<T>(plan.InboxOf(input));
             else if (source is SqlSource { Kind: SqlSourceKind.Pushed } followed)
-                source = (StreamSource<T>)(object)(followed with { Name = plan.InboxOf(plan.Of(PieceKind.Source).Single()) });
+                source = (StreamSource<T>)(object)(followed with { Name = plan.InboxOf(InputNamed(followed.Name)) });
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
             (opened as Inputs.PushedEventSource<T>)?.Versions = input is { EarlierShapes: not null } ? new(input) : null;
             (opened as IOwningSource)?.Plan = plan;
             return opened;
+
+            StreamPiece InputNamed(string name) => plan.Of(PieceKind.Source).First(piece => piece.Name == name);
         }
 
         public PartInput? PartOf<T>(IStreamSource<T> source, AssignedPart part, StreamCode code) =>

@@ -47,6 +47,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         {
             { Problem: { } problem } => $"The view {name} may be out of date, because its stream has a problem: {problem}",
             { State: not StreamState.Running } => $"The stream {name} is stopped. ALTER STREAM {name} START brings its view up to date.",
+            { Progress: { } progress } => $"The view {name} does not show what its stream is still reading. {progress}",
             { Events: 0 } => $"The stream {name} had not processed an event when this query began.",
             _ => null,
         };

@@ -25,7 +25,8 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
             var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
             var log = tables.LogOf(write.Location);
             rules.Check(WriteRules.Caller, log.Store.Name, log.Root);
-            TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
+            var schema = TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
+            _ = sink.Keys is null ? [] : TableRecords.KeysOf(sink.Keys, schema.Columns);
             if (sources.OfType<ITableRows>().Any(source => source.Table.Equals(sink.Table, StringComparison.OrdinalIgnoreCase)))
                 throw new ClusterException($"The stream would read its own results from {sink.Table}. Write to another table.");
         }

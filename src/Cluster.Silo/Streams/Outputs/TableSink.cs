@@ -1,31 +1,51 @@
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Commits the items of an epoch together with its number. A driver that publishes the epoch again finds the number.</summary>
 internal sealed class TableSink<T>(
-    TableOutput<T> sink, StreamOutput output, DeltaTables tables, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
-    ILogger<TableUpkeep> logger, RowField[]? fields = null) : IStreamSink<T>
+    ITableOutput sink, StreamOutput output, DeltaTables tables, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
+    ILogger<TableUpkeep> logger, KeyedTables keyed, RowField[]? fields = null) : IKeyedSink<T>
 {
-    private readonly string _application = $"cluster-stream-{output}-{output.Life:N}";
-    private readonly TableUpkeep _upkeep = new(maintenance, time, logger);
+    private readonly string _application = KeyedTables.ApplicationOf(output);
+    private readonly TableUpkeep _upkeep = sink.Keys is null ? new(maintenance, time, logger) : keyed.NewUpkeep();
     private RecordColumns<T>? _columns;
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
+        // CREATE STREAM creates its keyed table itself.
+        if (sink.Keys is not null && fields is null)
+            await keyed.CreateAsync(sink.Table, TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null), cancellationToken);
+
         var (write, _) = await BeginAsync(cancellationToken);
         return (await tables.ReadAsync(write.Location, null, cancellationToken)).ProgressOf(_application) ?? 0;
     }
 
-    public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
+    public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken) =>
+        PublishAsync(epoch, items, [], cancellationToken);
+
+    public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
     {
         var (write, columns) = await BeginAsync(cancellationToken);
         var table = await tables.ReadAsync(write.Location, null, cancellationToken);
-        if (items.Count == 0 || table.ProgressOf(_application) >= epoch)
+        if (items.Count + removed.Count == 0 || table.ProgressOf(_application) >= epoch)
             return;
+
+        await Task.Run(() => ThrowIfRefused(columns, items), cancellationToken);
+        if (sink.Keys is not null)
+        {
+            await keyed.PublishAsync(
+                sink.Table, new(_application, epoch), run => ReplaceAsync(run, items, removed, cancellationToken), cancellationToken);
+            _upkeep.Start(write, await tables.ReadAsync(write.Location, null, cancellationToken));
+            return;
+        }
 
         var files = await Task.Run(() => WriteAsync(table.Log, columns, items, cancellationToken), cancellationToken);
         _upkeep.Start(write, await writes.CommitEpochAsync(write, files, new(_application, epoch), cancellationToken));
@@ -33,11 +53,36 @@ internal sealed class TableSink<T>(
 
     public ValueTask DisposeAsync() => _upkeep.DisposeAsync();
 
+    private async Task ReplaceAsync(ChangeRun run, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
+    {
+        var (columns, text) = (ColumnsFor(run.Target.Table.Schema), new RowWriter());
+        var latest = items.AggregateBy(item => KeyOf(item)!, default(T)!, (_, item) => item, KeyComparer.Instance).ToList();
+        var keys = latest.Select(row => row.Key).Union(removed.Select(KeyOf).OfType<byte[]>(), KeyComparer.Instance);
+        run.Edit.Added.AddRange(await WriteAsync(run.Target.Table.Log, columns, latest.ConvertAll(row => row.Value), cancellationToken));
+        run.Edit.Counts = new(latest.Count, 0, 0);
+        await keyed.DeleteAsync(run, columns.Keys, [.. keys], cancellationToken);
+
+        byte[]? KeyOf(T item)
+        {
+            try
+            {
+                text.Length = 0;
+                columns.KeyOf(item).ToList().ForEach(value => TextValues.Write(text, value));
+                return text.Written.ToArray();
+            }
+            catch (TableException)
+            {
+                // The table has no row with a key that it cannot hold.
+                return null;
+            }
+        }
+    }
+
     private async Task<IReadOnlyList<TableFile>> WriteAsync(
         DeltaLog log, RecordColumns<T> columns, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {
-        ThrowIfRefused(columns, items);
-        using var writer = new DataFileWriter(log.Store, log.Root, columns.Schema, TablePartitions.StreamStem);
+        var stem = sink.Keys is null ? TablePartitions.StreamStem : TablePartitions.BatchStem;
+        using var writer = new DataFileWriter(log.Store, log.Root, columns.Schema, stem);
         foreach (var partition in items.GroupBy(item => TablePartitions.KeyOf(columns.PartitionOf(item))))
         {
             writer.Partition = columns.Schema.PartitionColumns.Zip(columns.PartitionOf(partition.First())).ToDictionary();
@@ -72,7 +117,9 @@ internal sealed class TableSink<T>(
     /// <summary>Looks the table up for each epoch, because it may have been dropped or have new columns.</summary>
     private async Task<(TableWrite, RecordColumns<T>)> BeginAsync(CancellationToken cancellationToken)
     {
-        var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
+        var write = sink.Keys is null
+            ? await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken)
+            : await keyed.FindAsync(sink.Table, cancellationToken);
         if (write.Schema is null)
         {
             var schema = TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null, fields);
@@ -80,9 +127,10 @@ internal sealed class TableSink<T>(
             return await BeginAsync(cancellationToken);
         }
 
-        if (_columns is null || !_columns.Schema.IsSameAs(write.Schema))
-            _columns = new(TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], write.Schema, fields), fields);
-
-        return (write, _columns);
+        return (write, ColumnsFor(write.Schema));
     }
+
+    private RecordColumns<T> ColumnsFor(TableSchema schema) => _columns?.Schema.IsSameAs(schema) == true
+        ? _columns
+        : _columns = new(TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], schema, fields), fields, sink.Keys);
 }

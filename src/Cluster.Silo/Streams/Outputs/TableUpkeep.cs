@@ -4,7 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Merges the small files that streams add to a table, and deletes expired files. No epoch waits for either.</summary>
-internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger) : IAsyncDisposable
+/// <remarks>A keyed sink gives <c>rewrite</c>, because its files are also written by DuckDB.</remarks>
+internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger, FileRewrite? rewrite = null)
+    : IAsyncDisposable
 {
     /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
     private const int FilesPerMerge = 10;
@@ -16,11 +18,13 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
     private static readonly TimeSpan FirstVacuumDelay = TimeSpan.FromMinutes(10);
 
     private readonly CancellationTokenSource _stopping = new();
+    private readonly Dictionary<string, long?> _replaced = [];
     private Task _merging = Task.CompletedTask;
     private Task _vacuuming = Task.CompletedTask;
     private long _vacuumed = time.GetTimestamp();
     private TimeSpan _vacuumDelay = FirstVacuumDelay;
     private long _mergedVersion;
+    private long _deletedUpTo;
 
     /// <summary>Call it after each commit.</summary>
     public void Start(TableWrite write, TableSnapshot table)
@@ -28,7 +32,13 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= FilesPerMerge)
         {
             _mergedVersion = table.Version;
-            _merging = RunAsync(write.Name, token => maintenance.MergeAsync(table, GroupsOf(table), DataFileWriter.MergeAsync, token));
+            _merging = RunAsync(write.Name, async token =>
+            {
+                if (rewrite is not null && write.IsManaged)
+                    await DeleteReplacedAsync(table, token);
+
+                await maintenance.MergeAsync(table, GroupsOf(table), rewrite ?? DataFileWriter.MergeAsync, token);
+            });
         }
 
         if (_vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= _vacuumDelay)
@@ -47,8 +57,26 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         _stopping.Dispose();
     }
 
-    private static IEnumerable<TableFile[]> GroupsOf(TableSnapshot table) => table.Files
-        .Where(file => file.Length < SmallBytes && TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem)
+    /// <summary>Deletes files as their retention ends. With a short one, the log forgets them before the next vacuum.</summary>
+    private async Task DeleteReplacedAsync(TableSnapshot table, CancellationToken cancellationToken)
+    {
+        var expired = (time.GetUtcNow() - Retention.OfFiles(table.State)).ToUnixTimeMilliseconds();
+        foreach (var (path, removal) in table.State.Tombstones.Where(file => file.Value.DeletionTimestamp > _deletedUpTo))
+            _replaced[path] = removal.DeletionTimestamp;
+
+        foreach (var (path, _) in _replaced.Where(file => file.Value <= expired).ToList())
+        {
+            if (TablePartitions.StemOf(path) is not null && !table.State.Files.ContainsKey(path))
+                await table.Store.DeleteAsync(table.Log.Root + path, cancellationToken);
+
+            _replaced.Remove(path);
+        }
+
+        _deletedUpTo = expired;
+    }
+
+    private IEnumerable<TableFile[]> GroupsOf(TableSnapshot table) => table.Files
+        .Where(file => file.Length < SmallBytes && (rewrite is not null || TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem))
         .GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), Size: (int)Math.Log10(file.Rows ?? 1)))
         .Select(similar => similar.ToArray())
         .Where(similar => similar.Length >= FilesPerMerge);

@@ -21,9 +21,6 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <summary>How far an event's time may be ahead of the silo's clock, in ticks.</summary>
     public const long Ahead = TimeSpan.TicksPerDay;
 
-    /// <summary>A block travels in one message.</summary>
-    private const long MaxBlockBytes = 16 << 20;
-
     private const long MaxMergedBytes = 256 << 20;
     private const long MaxStateBytes = 128 << 20;
     private const int MaxSegments = 16;
@@ -42,6 +39,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     /// <summary>Null if DuckDB needs the whole events.</summary>
     private NamedColumns? _named = NamedColumns.Of(source.Columns, $"{plan.Partial} {plan.Used} {plan.Windows?.Time}");
+
+    /// <summary>By default, a block can travel in one message.</summary>
+    public long MaxBlockBytes { get; init; } = 16 << 20;
 
     /// <summary>Whether the home silo compares the whole result with the sink's. Otherwise each silo compares its own rows.</summary>
     private bool HasPublishedAtHome => !_isByKeys && plan.Spread?.Finish is not null;
@@ -218,9 +218,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return all.Count == 0 || plan.Spread?.Finish is null ? ResultLines.Join(all) : await FinishAsync(all, cancellationToken);
     }
 
-    private ViewRows ViewOf(byte[][] lines) => new(
-        $"{{{string.Join(", ", plan.Columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}",
-        ResultLines.Join(lines));
+    private ViewRows ViewOf(byte[][] lines) => new(ResultLines.Describe(plan.Columns), ResultLines.Join(lines));
 
     private MergedEpoch Append(SqlEpoch epoch, SqlSegment[] partials, byte[] lines, long now) =>
         new([.. partials, .. _kept.Add(epoch.State, lines, now)], [], hasSink ? ResultLines.Split(lines) : []);

@@ -51,7 +51,7 @@ internal sealed partial class KeyShuffle(ContinuousPlan plan, ScriptWorkers work
     }
 
     [GeneratedRegex(@"^(BOOLEAN|U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)|DECIMAL\(\d+,\d+\)|VARCHAR|UUID|DATE|TIMESTAMP[ A-Z_]*)$")]
-    private static partial Regex HasOneText();
+    public static partial Regex HasOneText();
 
     /// <summary>Returns a file for each silo that owns any of the rows.</summary>
     private async Task<IEnumerable<(int Silo, byte[] Rows)>> SplitAsync(byte[][] files, int silos, CancellationToken cancellationToken)

@@ -36,11 +36,19 @@ internal static partial class ResultLines
         return ([.. left.Where(row => row.Value > 0).SelectMany(row => Enumerable.Repeat(row.Key, row.Value))], added);
     }
 
-    private static string Select(ResultColumn column)
+    private static string Select(ResultColumn column) =>
+        $"{ValueOf(column, SqlText.Identifier(column.Name))} AS {SqlText.Identifier(column.Name)}";
+
+    /// <inheritdoc cref="Cluster.Streams.Protocol.ViewRows.Columns"/>
+    public static string Describe(IEnumerable<ResultColumn> columns) =>
+        $"{{{string.Join(", ", columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}";
+
+    /// <summary>Converts an expression of a column's type to what such a line has for it.</summary>
+    public static string ValueOf(ResultColumn column, string expression)
     {
         var (name, type) = (SqlText.Identifier(column.Name), new SqlType(column.Type));
         _ = type.With(leaf => leaf.Text, key => Convert(key, name));
-        return $"{type.Convert(name, (leaf, value) => Convert(leaf.Text, value))} AS {name}";
+        return type.Convert(expression, (leaf, value) => Convert(leaf.Text, value));
 
         string Convert(string leaf, string value) => leaf switch
         {

@@ -74,7 +74,7 @@ internal sealed partial class SqlPartInput(
             flow.BranchesOf(node).Take(new SqlEvent(block.Bytes));
             flow.Outcomes.Add(new EventCounts { Filtered = block.Filtered });
             if (block.Time is { } latest)
-                Clocks.Advance(0, latest - flow.Code.Timelines.SettingsOf(0).Lateness);
+                Clocks.Advance(Clocks.Own[0], latest - flow.Code.Timelines.SettingsOf(Clocks.Own[0]).Lateness);
         }
 
         flow.Part = null;
@@ -96,7 +96,7 @@ internal sealed partial class SqlPartInput(
 
     /// <summary>The errors that depend on the events, unlike those of a worker, its memory or its disk.</summary>
     [GeneratedRegex("^((Conversion|Invalid Input|Out of Range|Decimal|Divide by Zero|Not implemented) Error|A step of the query gives)")]
-    private static partial Regex EventFault();
+    public static partial Regex EventFault();
 
     /// <summary>Reads a batch and runs the step. Returns null, or the limit with which to read from the same position again.</summary>
     private async Task<int?> TryFillAsync(ContinuousQuery query, int limit, BadEvents policy, CancellationToken cancellationToken)

@@ -4,6 +4,7 @@ using Cluster.Data.Pipelines;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -11,9 +12,26 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql;
 
 /// <summary>Turns a planned query into an ordinary stream, and runs its steps for the stream engine.</summary>
-internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers) : ISqlMerger
+internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers, RowPipelines keyed) : ISqlMerger
 {
     private readonly ConditionalWeakTable<StreamCode, ContinuousQuery> _queries = [];
+
+    public static Node EventsOf(SqlSource source, ClosingWindows? windows) => windows is null
+        ? EventNode<SqlEvent>.Of(source)
+        : new SqlTimeNode(new NodeParts(
+            [EventsOf(source, null)], [],
+            new TimeSettings(windows.Lateness.Ticks, windows.Idle?.Ticks ?? Idleness.Never.Ticks, ContinuousQuery.Ahead).Write()));
+
+    public static StreamPlan PlanOf<T>(string name, Node<T> rows, Node? view, StreamSink<T>? sink, StreamSink<DeadLetter>? deadLetters)
+    {
+        Node?[] outputs =
+        [
+            view,
+            sink is null ? null : EventStream<T>.OutputOf(sink, new NodeParts([rows], [])),
+            deadLetters is null ? null : EventStream<DeadLetter>.OutputOf(deadLetters, new NodeParts([], [])),
+        ];
+        return ClusterStreams.PlanOf(name, [.. outputs.OfType<Node>()], out _);
+    }
 
     /// <summary>Describes the stream, and stores its joined tables: the plan is rewritten with each epoch, and they are large.</summary>
     /// <exception cref="ClusterException">A stream cannot keep a column of the result.</exception>
@@ -26,21 +44,9 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
         var settings = new SqlSettings(
             name, JsonSerializer.Serialize(plan with { Tables = [.. plan.Tables.Select(table => table with { Rows = [] })] }),
             !plan.IsAppendOnly, keep, [.. plan.Tables.Select(_ => $"{Guid.NewGuid():N}.table")]);
-        Node events = EventNode<SqlEvent>.Of(source);
-        if (plan.Windows is { } windows)
-        {
-            var time = new TimeSettings(windows.Lateness.Ticks, windows.Idle?.Ticks ?? Idleness.Never.Ticks, ContinuousQuery.Ahead);
-            events = new SqlTimeNode(new NodeParts([events], [], time.Write()));
-        }
-
-        var rows = new NodeParts([new SqlNode(new NodeParts([events], [], JsonSerializer.Serialize(settings)))], []);
-        Node?[] outputs =
-        [
-            new SqlViewNode(rows with { Settings = JsonSerializer.Serialize(new ViewSettings(name, IsLatest: false)) }),
-            sink is null ? null : EventStream<string>.OutputOf(sink, rows),
-            deadLetters is null ? null : EventStream<DeadLetter>.OutputOf(deadLetters, new NodeParts([], [])),
-        ];
-        var stream = ClusterStreams.PlanOf(name, [.. outputs.OfType<Node>()], out _);
+        var rows = new SqlNode(new NodeParts([EventsOf(source, plan.Windows)], [], JsonSerializer.Serialize(settings)));
+        var view = new SqlViewNode(new NodeParts([rows], [], JsonSerializer.Serialize(new ViewSettings(name, IsLatest: false))));
+        var stream = PlanOf(name, rows, view, sink, deadLetters);
         foreach (var (document, table) in settings.Tables.Zip(plan.Tables))
             await services.Documents(name, cancellationToken).WriteAsync(document, table.Rows);
 
@@ -51,8 +57,8 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
     public Task DiscardAsync(StreamPlan plan) => services.Documents(plan.Name, CancellationToken.None).DeleteAsync(plan.Documents ?? []);
 
     public PartInput PartOf(IStreamSource<SqlEvent> source, AssignedPart part, StreamCode code) => new SqlPartInput(
-        part, new PartClocks(code, part, source.HasSharedProducers), (Node<SqlEvent>)code.Sources[0], source,
-        stop => QueryOfAsync(code, stop), services.Time);
+        part, new PartClocks(code, part, source.HasSharedProducers), (Node<SqlEvent>)code.Sources[part.Source], source,
+        code.NodeOf(1) is RowQueryNode ? keyed.ReadingOf(code, part.Source) : stop => QueryOfAsync(code, stop), services.Time);
 
     public bool CanSpread(SqlSettings settings) =>
         KeyShuffle.HashOf(JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!) is not null;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Silo.Streams.Sql;
 
@@ -27,6 +28,16 @@ internal sealed class TextParquet(int columns, int rows) : IDisposable
         BinaryPrimitives.WriteInt32LittleEndian(to, text.Length);
         text.CopyTo(to[sizeof(int)..]);
         present[row >> 3] |= (byte)(1 << (row & 7));
+    }
+
+    /// <summary>Sets consecutive columns to some <see cref="TextValues"/>.</summary>
+    public void AddValues(int column, int row, ReadOnlySpan<byte> encoded)
+    {
+        for (var values = new TextValues(encoded); values.MoveNext(); column++)
+        {
+            if (values.HasText)
+                Add(column, row, values.Text);
+        }
     }
 
     /// <summary>Returns the file, which is valid until this is disposed.</summary>

@@ -25,8 +25,12 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
 
     public RowCounts Counts { get; set; }
 
+    /// <summary>A stream's epoch, which the commit records in place of the operation.</summary>
+    public TransactionAction? Epoch { get; init; }
+
     /// <summary>Returns the version that any attempt at this operation has committed, or null.</summary>
-    public long? FindVersion(TableSnapshot table) => table.ProgressOf(_application);
+    public long? FindVersion(TableSnapshot table) =>
+        Epoch is null ? table.ProgressOf(_application) : table.ProgressOf(Epoch.AppId) >= Epoch.Version ? table.Version : null;
 
     public void AddColumn(TableColumn column)
     {
@@ -34,6 +38,15 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         var schema = JsonNode.Parse(read.State.Metadata!.SchemaString!)!;
         schema["fields"]!.AsArray().Add(JsonNode.Parse(TableTypes.Struct([column]))!["fields"]![0]!.DeepClone());
         Define(read.Schema with { Columns = [column] }, schema.ToJsonString());
+    }
+
+    /// <summary>Replaces the columns, and changes one setting. The remaining files must fit the new columns.</summary>
+    public void Redefine(TableSchema schema, string setting, string value)
+    {
+        Define(schema, TableTypes.Struct(schema.Columns));
+        var settings = read.State.Metadata!.Configuration?.ToDictionary() ?? [];
+        settings[setting] = value;
+        _definition[^1] = new() { MetaData = _definition[^1].MetaData! with { Configuration = settings } };
     }
 
     /// <summary>Brings back the rows, columns and partitions of an earlier version.</summary>
@@ -86,7 +99,7 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
             [
                 description,
                 .. _definition,
-                new() { Txn = new(_application, newest.Version + 1, now.ToUnixTimeMilliseconds()) },
+                new() { Txn = (Epoch ?? new(_application, newest.Version + 1)) with { LastUpdated = now.ToUnixTimeMilliseconds() } },
                 .. Removed.Select(path => LogAction.Removing(newest.State.Files[path].Add, changesData: true, now)),
                 .. Added.Select(file => LogAction.Adding(file, changesData: true, now)),
             ];

@@ -8,10 +8,11 @@ internal sealed class RecordColumns<T>
 {
     private readonly Func<T, ColumnBuffer[], long> _add;
     private readonly Func<T, object?[]> _partition;
+    private readonly Func<T, object?[]> _key;
     private readonly Lazy<Action<T>> _check;
     private readonly TableColumn[] _partitionColumns;
 
-    public RecordColumns(TableSchema schema, RowField[]? fields = null)
+    public RecordColumns(TableSchema schema, RowField[]? fields = null, IReadOnlyList<string>? keys = null)
     {
         Schema = schema;
         var item = Expression.Parameter(typeof(T));
@@ -22,14 +23,23 @@ internal sealed class RecordColumns<T>
             nameof(ColumnBuffer<>.Add), null, Value(buffer.Column)));
         _add = Expression.Lambda<Func<T, ColumnBuffer[], long>>(adding.Aggregate(Expression.Add), item, buffers).Compile();
         _partitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!)];
-        var boxed = _partitionColumns.Select(column => Expression.Convert(Value(column), typeof(object)));
-        _partition = Expression.Lambda<Func<T, object?[]>>(Expression.NewArrayInit(typeof(object), boxed), item).Compile();
+        Keys = keys is null ? [] : TableRecords.KeysOf(keys, [.. properties.Keys]);
+        (_partition, _key) = (Boxed(_partitionColumns), Boxed(Keys));
         _check = new(() => Expression.Lambda<Action<T>>(Expression.Block(properties.Keys.Select(Value)), item).Compile());
 
         Expression Value(TableColumn column) => new ValueConversion(column).Of(properties.GetValueOrDefault(column));
+
+        Func<T, object?[]> Boxed(TableColumn[] columns) => Expression.Lambda<Func<T, object?[]>>(
+            Expression.NewArrayInit(typeof(object), columns.Select(one => Expression.Convert(Value(one), typeof(object)))), item).Compile();
     }
 
     public TableSchema Schema { get; }
+
+    public TableColumn[] Keys { get; }
+
+    /// <summary>The values of <see cref="Keys"/>, as text that DuckDB reads.</summary>
+    public IEnumerable<string?> KeyOf(T item) => _key(NotNull(item)).Select(ColumnBuffer.Widen)
+        .Zip(Keys, (value, column) => value as string ?? TablePartitions.Format(column, value is 0d ? 0d : value));
 
     /// <summary>Adds a row to the buffers of a <see cref="DataFileWriter"/>, and returns the bytes that it takes.</summary>
     public long Add(T item, ColumnBuffer[] buffers) => _add(NotNull(item), buffers);

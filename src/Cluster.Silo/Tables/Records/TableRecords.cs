@@ -83,6 +83,13 @@ internal static class TableRecords
             : $"The result does not fit the table: {reason} Rename or cast its columns, or replace the table.");
     }
 
+    /// <exception cref="TableException">There is no key, or one is not among the columns.</exception>
+    public static TableColumn[] KeysOf(IReadOnlyList<string> keys, IReadOnlyList<TableColumn> columns) =>
+    [
+        .. keys.DefaultIfEmpty("").Select(key => Find(key, columns) ?? throw new TableException(
+            $"There is no column '{key}' for the key. Name one or more of: {string.Join(", ", columns.Select(column => column.Name))}.")),
+    ];
+
     private static TableColumn? Find(string name, IReadOnlyList<TableColumn> columns) =>
         columns.ElementAtOrDefault(ColumnNames.IndexOf(name, [.. columns.Select(column => column.Name)]));
 

@@ -23,6 +23,7 @@ internal sealed class StreamMember(
     private readonly Lock _gate = new();
     private readonly Lock _turnstile = new();
     private readonly IReadOnlyList<EventInput> _inputs = [.. code.Sources.Select(source => source.Open(connections))];
+    private readonly bool _hasTables = code.HasTables;
     private Attempt? _attempt;
 
     /// <summary>Called when an operator's asynchronous work may have produced messages or relieved back-pressure.</summary>
@@ -156,7 +157,8 @@ internal sealed class StreamMember(
                 Try(attempt, () =>
                 {
                     worker.Commit(end.Epoch - 1);
-                    worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks));
+                    var isPartial = attempt.Parts.Exists(part => _inputs[part.Source].ProgressAt(part.Position) is not null);
+                    worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks), isPartial);
                 });
             }
 
@@ -384,14 +386,15 @@ internal sealed class StreamMember(
             state = $"{end.Document}{StreamRecord.StateEnding}";
             var content = StoredSections.Write(code.StateSlots.Zip(ended.States).Concat(ended.StateStamps));
             Array.Fill(ended.States, []);
-            var inPieces = attempt.Share.KeepsOrder && code.NodeOf(1) is SqlNode;
+            var inPieces = _hasTables || (attempt.Share.KeepsOrder && code.NodeOf(1) is SqlNode);
             await (inPieces ? documents.WriteInPiecesAsync(state, content) : documents.WriteAsync(state, content)).ConfigureAwait(false);
         }
 
         if (ended.Results.Count > 0)
         {
             results = $"{end.Document}{StreamRecord.ResultsEnding}";
-            await documents.WriteAsync(results, StoredSections.Write(ended.Results)).ConfigureAwait(false);
+            var rows = StoredSections.Write(ended.Results);
+            await (_hasTables ? documents.WriteInPiecesAsync(results, rows) : documents.WriteAsync(results, rows)).ConfigureAwait(false);
         }
 
         return reading with

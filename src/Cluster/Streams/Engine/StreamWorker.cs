@@ -22,6 +22,11 @@ internal sealed class StreamWorker
     private const int MaxChanges = 200;
 
     /// <summary>
+    /// Streams with tables have short epochs and large states. They get a delta for each such part of the state, up to a limit.
+    /// </summary>
+    private const int BytesPerChange = 32 << 10, MaxChangesOfTables = 2000;
+
+    /// <summary>
     /// The maximum size of the pairs and results that a silo produces per epoch. It bounds memory while the driver waits for a sink.
     /// </summary>
     private const long EpochBytes = 64 << 20;
@@ -38,7 +43,7 @@ internal sealed class StreamWorker
     private readonly SortedDictionary<long, SealedEpoch> _sealed = [];
     private readonly Func<long> _clock;
     private readonly ReadingMeter[] _meters;
-    private readonly SqlState? _sql;
+    private readonly ISqlState? _sql;
 
     /// <summary>The number of edges: the pipeline's, plus one for the <see cref="SqlExchange"/> of a SQL stream.</summary>
     private readonly int _edges;
@@ -64,7 +69,7 @@ internal sealed class StreamWorker
         var share = _share = run.Share;
         _rules = run.Rules;
         States = states;
-        _sql = states is [SqlState sql] ? sql : null;
+        _sql = states is [ISqlState sql] ? sql : null;
         _edges = code.Edges.Count + (_sql is null ? 0 : 1);
         _meters = [.. Enumerable.Range(0, code.Tasks).Select(_ => new ReadingMeter(clock))];
         _sourceEvents = new long[code.Sources.Count];
@@ -179,14 +184,16 @@ internal sealed class StreamWorker
     }
 
     /// <summary>Ends the epoch that is being read. Idempotent.</summary>
-    public void End(long epoch, Watermarks watermarks)
+    public void End(long epoch, Watermarks watermarks, bool isPartial)
     {
         if (epoch != _epochs[0])
             return;
 
         var ended = SealedOf(epoch);
         (ended.Watermarks, ended.Events) = (watermarks, _events);
-        ended.IsWhole = _isWholeNext || _changes >= MaxChanges || _changedBytes > Math.Max(_wholeBytes, MinDeltaBytes);
+        var maxChanges = _code.HasTables ? Math.Clamp(_wholeBytes / BytesPerChange, MaxChanges, MaxChangesOfTables) : MaxChanges;
+        ended.IsWhole = _isWholeNext || _changes >= maxChanges || _changedBytes > Math.Max(_wholeBytes, MinDeltaBytes);
+        ended.IsPartial |= isPartial;
         ended.Began = _clock();
         ended.Items[0] = _events;
         (ended.SourceEvents, _sourceEvents) = (_sourceEvents, new long[_sourceEvents.Length]);
@@ -305,6 +312,7 @@ internal sealed class StreamWorker
             if (message.Pairs is null)
             {
                 inbound.Marked = message;
+                SealedOf(_epochs[task]).IsPartial |= message.IsPartial;
                 if (message.Shuffles)
                     _sql!.Senders.Add(message.From);
 
@@ -332,7 +340,7 @@ internal sealed class StreamWorker
     private EpochClose CloseOf(int task)
     {
         var ended = SealedOf(_epochs[task]);
-        return new(_epochs[task], ended.Watermarks.Of(_code.StateSlots[task - 1]), ended.IsWhole);
+        return new(_epochs[task], ended.Watermarks.Of(_code.StateSlots[task - 1]), ended.IsWhole, ended.IsPartial);
     }
 
     private void Close(int task)
@@ -353,11 +361,8 @@ internal sealed class StreamWorker
         var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.SupportsRetraction ? new PairBlockWriter() : null);
         state.Close(CloseOf(task).Watermark, results, earlier);
 
-        // Downstream groups that are being rebuilt receive all running groups instead of only the changes.
-        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.SupportsRetraction);
-        flow.Drain(earlier?.Take() ?? [], sign: -1, regroupSign: rebuilds ? 0 : -1);
-        flow.Drain(results?.Take() ?? [], sign: 1, regroupSign: rebuilds ? 0 : 1);
-        flow.Drain(rebuilds ? state.Snapshot(null) : [], sign: 0, regroupSign: 1);
+        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1;
+        flow.DrainChanges(earlier?.Take() ?? [], results?.Take() ?? [], rebuilds ? state : null);
         Pass(task);
     }
 
@@ -369,7 +374,7 @@ internal sealed class StreamWorker
         foreach (var edge in _flows[task].Edges)
         {
             // A SQL query takes every event, but its edge carries whole batches.
-            ended.Items[edge.Edge.To] += _code.NodeOf(edge.Edge.To) is SqlNode ? ended.Events : edge.Emitted;
+            ended.Items[edge.Edge.To] += _sql is not null ? ended.Events : edge.Emitted;
             edge.Emitted = 0;
             var shuffles = _sql?.EndReading() == true;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
@@ -419,8 +424,12 @@ internal sealed class StreamWorker
     }
 
     private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark, byte[]? stamps = null, bool shuffles = false) =>
-        _outbound[silo, edge].Enqueue(
-            new(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark) { Stamps = stamps, Shuffles = shuffles });
+        _outbound[silo, edge].Enqueue(new(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark)
+        {
+            Stamps = stamps,
+            Shuffles = shuffles,
+            IsPartial = pairs is null && SealedOf(epoch).IsPartial,
+        });
 
     private bool DeliverToSelf()
     {
@@ -466,6 +475,9 @@ internal sealed class SealedEpoch(int states)
 
     /// <summary>Whether the state is a full snapshot rather than a delta.</summary>
     public bool IsWhole { get; set; }
+
+    /// <inheritdoc cref="EpochClose.IsPartial"/>
+    public bool IsPartial { get; set; }
 
     /// <summary>The state of each task but the first.</summary>
     public byte[][] States { get; } = new byte[states][];

@@ -61,13 +61,4 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
         foreach (var (group, _) in flow.Run.Share.Owners.Index().DistinctBy(owner => owner.Item))
             JoinRow.Write(output.To(group), JoinRole.Clear, [], Time, []);
     }
-
-    private sealed class Calling<TItem>(Action<TItem> take) : Receiver<TItem>
-    {
-        public override void Take(TItem item) => take(item);
-
-        public override void Complete()
-        {
-        }
-    }
 }

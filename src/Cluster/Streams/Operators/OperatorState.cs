@@ -42,8 +42,12 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
         throw new NotSupportedException("An operator's state is loaded again instead.");
 }
 
-/// <summary>The end of an epoch for one operator. <paramref name="IsWhole"/> says that all of its state will be stored.</summary>
-internal readonly record struct EpochClose(long Epoch, long Watermark, bool IsWhole);
+/// <summary>The end of an epoch for one operator.</summary>
+/// <param name="Epoch">The epoch.</param>
+/// <param name="Watermark">The operator's watermark.</param>
+/// <param name="IsWhole">Whether all of its state will be stored.</param>
+/// <param name="IsPartial">Whether a database is within its snapshot or a transaction, so that results must wait.</param>
+internal readonly record struct EpochClose(long Epoch, long Watermark, bool IsWhole, bool IsPartial);
 
 /// <summary>The context of the current run for the operators on one silo.</summary>
 /// <param name="Share">The silo's share.</param>
@@ -58,7 +62,7 @@ internal sealed record StreamRun(
     public IServiceProvider? Services => Connections.Services;
 
     /// <summary>The state of a SQL stream, which also routes the blocks that the silo reads. Null for other streams.</summary>
-    public SqlState? Sql { get; set; }
+    public ISqlState? Sql { get; set; }
 
     public bool IsSimulated => Connections is Testing.SimulatedEvents;
 }

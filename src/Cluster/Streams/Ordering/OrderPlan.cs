@@ -13,7 +13,7 @@ internal static class OrderPlan
 
     /// <summary>Whether the results for a sink have stamps. A running group, and a SQL query, emit from one silo in an epoch.</summary>
     public static bool ReceivesStamps(StreamCode code, IOutputNode output) => !IsDirect(code, [(Node)output])
-        && TasksOf(code, [(Node)output]).Any(task => task == 0 || !(code.IsRunning(task) || code.NodeOf(task) is SqlNode));
+        && TasksOf(code, [(Node)output]).Any(task => task == 0 || !(code.IsRunning(task) || code.NodeOf(task) is SqlNode or RowQueryNode));
 
     /// <summary>Whether a task takes its records from an <see cref="OrderedInbox"/>.</summary>
     public static bool NeedsInbox(StreamCode code, int task, int silos) => ReceivesStamps(code, task) && code.NodeOf(task) switch

@@ -60,6 +60,13 @@ internal static class ChangingResults
 
         foreach (var output in code.Outputs.Where(output => !output.HasKeys).Cast<Node>())
         {
+            if (FollowsChangingRows(output))
+            {
+                throw new ArgumentException(
+                    $"The rows of LiveRows and of their joins can disappear, and {StreamPieces.TitleOf(output)} can only append. "
+                    + "Use ToView, a KeyedTableOutput, a PostgresOutput with keys, or a RegisterOutput.");
+            }
+
             if (FollowsRunningTop(output))
             {
                 throw new ArgumentException(
@@ -80,4 +87,7 @@ internal static class ChangingResults
     }
 
     private static bool FollowsRunningTop(Node node) => Changes(node) && (node is ITopNode || node.Parts.Inputs.Any(FollowsRunningTop));
+
+    private static bool FollowsChangingRows(Node node) =>
+        Changes(node) && (node is IChangingRowsNode || node.Parts.Inputs.Any(FollowsChangingRows));
 }

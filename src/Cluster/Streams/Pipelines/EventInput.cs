@@ -10,6 +10,9 @@ internal abstract class EventInput
     /// <inheritdoc cref="IStreamSource{T}.IsMissingAsync"/>
     public abstract ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="IStreamSource{T}.ProgressAt"/>
+    public abstract string? ProgressAt(PartPosition? position);
+
     /// <summary>The parts of all sources of a stream, without positions.</summary>
     public static async Task<IReadOnlyList<AssignedPart>> FindPartsAsync(
         IReadOnlyList<EventInput> inputs, CancellationToken cancellationToken)
@@ -44,4 +47,6 @@ internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source, 
 
     public override PartInput PartOf(AssignedPart part, StreamCode code) => connections.PartOf(source, part, code)
         ?? new PartInput<T>(part, new PartClocks(code, part, source.HasSharedProducers), node, source);
+
+    public override string? ProgressAt(PartPosition? position) => source.ProgressAt(position?.Position);
 }

@@ -42,7 +42,8 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
 {
     public object Sink { get; } = JsonSerializer.Deserialize<TSink>(parts.Settings!)!;
 
-    public bool HasKeys => Sink is PostgresOutput<T> { Keys.Count: > 0 } or SimulatedSink<T> or SqlSink { TakesRemovals: true }
+    public bool HasKeys => Sink is PostgresOutput<T> { Keys.Count: > 0 } or KeyedTableOutput<T> or SimulatedSink<T>
+        or SqlSink { TakesRemovals: true }
         || (typeof(TSink).IsGenericType && typeof(TSink).GetGenericTypeDefinition() == typeof(RegisterOutput<>));
 
     public bool TakesDeadLetters => Parts.Inputs.Count == 0;

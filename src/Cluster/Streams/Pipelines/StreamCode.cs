@@ -49,6 +49,9 @@ internal sealed class StreamCode
     /// <summary>For events as text. The options keep the user's types loaded, so each pipeline has its own.</summary>
     public JsonSerializerOptions Json { get; } = EventJson.Create();
 
+    /// <summary>Whether the stream keeps or copies whole tables, which no stream of version 0.3 does.</summary>
+    public bool HasTables => _nodes.Exists(node => node is RowQueryNode or IChangingRowsNode or IOutputNode { Sink: MirrorOutput });
+
     public bool HasDeadLetters => Outputs.Any(output => output.TakesDeadLetters);
 
     public IReadOnlyList<IOutputNode> Outputs { get; }
@@ -71,7 +74,7 @@ internal sealed class StreamCode
     /// <exception cref="ArgumentException">A captured value or an event cannot be serialized, or changes would be lost.</exception>
     public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
-        var root = new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], []));
+        var root = ILiveRowsNode.ShareSources(new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], [])));
         var writer = new PlanWriter(StreamNames.All);
         var plan = writer.Write(root);
         assemblies = writer.Assemblies;

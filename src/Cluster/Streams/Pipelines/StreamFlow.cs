@@ -181,6 +181,18 @@ internal sealed class StreamFlow : Flow
         Windows = WithoutWindow;
     }
 
+    /// <summary>Retracts some pairs and adds others.</summary>
+    /// <param name="removed">The pairs to retract.</param>
+    /// <param name="added">The pairs to add.</param>
+    /// <param name="rebuilt">The state if downstream operators are being rebuilt. They receive all its rows instead of the changes.</param>
+    public void DrainChanges(byte[] removed, byte[] added, KeyedState? rebuilt)
+    {
+        var rebuilds = rebuilt is not null && Edges.Any(edge => edge.SupportsRetraction);
+        Drain(removed, sign: -1, regroupSign: rebuilds ? 0 : -1);
+        Drain(added, sign: 1, regroupSign: rebuilds ? 0 : 1);
+        Drain(rebuilds ? rebuilt!.Snapshot(null) : [], sign: 0, regroupSign: 1);
+    }
+
     /// <summary>Sets whether the next items are added or retracted. See <see cref="Drain"/>.</summary>
     public void SetSign(int sign, int? regroupSign = null)
     {

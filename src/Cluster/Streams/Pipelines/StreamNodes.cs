@@ -70,6 +70,10 @@ internal static class StreamNames
         {
             ["events"] = typeof(EventNode<,>),
             ["sql"] = typeof(SqlNode),
+            ["rowQuery"] = typeof(RowQueryNode),
+            ["rowView"] = typeof(RowViewNode),
+            ["liveRows"] = typeof(LiveRowsNode<>),
+            ["changingJoin"] = typeof(ChangingJoinNode<,,,>),
             ["sqlTime"] = typeof(SqlTimeNode),
             ["sqlView"] = typeof(SqlViewNode),
             ["time"] = typeof(TimeNode<,>),
@@ -92,7 +96,7 @@ internal static class StreamNames
             ["outputs"] = typeof(OutputsNode),
         },
         new[] { typeof(WindowGroup<,>), typeof(Func<,,,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions)
-            .Concat([typeof(RowChange<>), typeof(ChangeKind), typeof(SqlEvent)])
+            .Concat([typeof(RowChange<>), typeof(ChangeKind), typeof(SqlEvent), typeof(DatabaseRow)])
             .Concat([typeof(Task<>), typeof(StreamCall), typeof(Predicted<>)])
             .Concat([typeof(KeyContext<,,>), typeof(Action<>), typeof(Action<,>)])
             .Concat(PlanNames.Datasets.Types.Values)

@@ -182,6 +182,6 @@ internal static class StreamPieces
     private static string? NameOf(Node connector) =>
         Naming.Select(key => (string?)JsonNode.Parse(connector.Parts.Settings!)![key]).FirstOrDefault(name => name is not null);
 
-    private static string Hash(params string?[] parts) =>
+    public static string Hash(params string?[] parts) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 12);
 }

@@ -246,6 +246,10 @@ internal sealed record StreamMessage(
     /// <summary>In a marker of a SQL stream, whether the sender requests a <see cref="SqlShuffle"/>.</summary>
     [Id(8)]
     public bool Shuffles { get; init; }
+
+    /// <summary>In a marker, whether the sender knows that the epoch <see cref="EpochClose.IsPartial"/>.</summary>
+    [Id(9)]
+    public bool IsPartial { get; init; }
 }
 
 /// <summary>The location of a stream's state as of its last committed epoch.</summary>

@@ -10,6 +10,9 @@ internal enum SqlSinkKind
     Table,
     Kafka,
     Postgres,
+
+    /// <summary>A kind of its own, because version 0.3 would ignore the keys of a table.</summary>
+    KeyedTable,
 }
 
 /// <summary>Where a SQL stream writes. Each item is a row of the result, as a JSON object with the columns in order.</summary>
@@ -32,5 +35,8 @@ internal sealed record SqlSink(SqlSinkKind Kind, string Name) : StreamSink<strin
 
     /// <summary>Whether the sink takes the rows that leave the result.</summary>
     [JsonIgnore]
-    public bool TakesRemovals => ChangeColumn is not null || (Kind == SqlSinkKind.Postgres && Keys.Length > 0);
+    public bool TakesRemovals => ChangeColumn is not null || (Kind is SqlSinkKind.Postgres or SqlSinkKind.KeyedTable && Keys.Length > 0);
+
+    [JsonIgnore]
+    public bool IsTable => Kind is SqlSinkKind.Table or SqlSinkKind.KeyedTable;
 }

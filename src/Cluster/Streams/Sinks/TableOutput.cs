@@ -5,10 +5,26 @@ namespace Cluster.Streams;
 /// <param name="PartitionBy">The partition columns of a new table. An existing table keeps its own.</param>
 public sealed record TableOutput<T>(string Table, IReadOnlyList<string>? PartitionBy = null) : StreamSink<T>, ITableOutput;
 
+/// <summary>
+/// A sink that keeps one row per key in a Delta Lake table. An item replaces the row with its key, and a retracted key is deleted. Each
+/// epoch is one commit.
+/// </summary>
+/// <param name="Table">The table's name. A missing table is created with a column for each property of the items.</param>
+/// <param name="Keys">The columns that identify a row.</param>
+/// <param name="PartitionBy">The partition columns of a new table. An existing table keeps its own.</param>
+public sealed record KeyedTableOutput<T>(string Table, IReadOnlyList<string> Keys, IReadOnlyList<string>? PartitionBy = null)
+    : StreamSink<T>, ITableOutput;
+
+/// <summary>Keeps a copy of each table of a <see cref="PostgresTables"/>, under these names.</summary>
+internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<DatabaseRow>>;
+
 /// <summary>A <see cref="TableOutput{T}"/> of any item type.</summary>
 internal interface ITableOutput
 {
     string Table { get; }
 
     IReadOnlyList<string>? PartitionBy { get; }
+
+    /// <summary>Null if rows are only appended.</summary>
+    IReadOnlyList<string>? Keys => null;
 }

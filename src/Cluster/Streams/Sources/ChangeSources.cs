@@ -15,3 +15,11 @@ public sealed record PostgresChanges<T>(string Database, string Table) : StreamS
 /// <typeparam name="T">The view's row type, or a type with a subset of its properties.</typeparam>
 /// <param name="Name">The view's name.</param>
 public sealed record ViewChanges<T>(string Name) : StreamSource<RowChange<T>>;
+
+/// <summary>
+/// The current rows of a PostgreSQL table. An update, a delete or a truncation retracts the old rows from the groups, joins, views and
+/// keyed sinks that follow. All such sources of one database share a replication slot, so each epoch's results are those of one commit.
+/// </summary>
+/// <param name="Database">The name of a connection string configured on the silos, or a connection string.</param>
+/// <param name="Table">The table name as written in SQL. The table needs a primary key and <c>REPLICA IDENTITY FULL</c>.</param>
+public sealed record LiveRows<T>(string Database, string Table) : StreamSource<T>;

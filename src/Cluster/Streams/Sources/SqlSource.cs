@@ -19,6 +19,8 @@ internal enum SqlSourceKind
     Kafka,
     Pushed,
     Table,
+    Postgres,
+    View,
 }
 
 /// <summary>The source of a SQL stream.</summary>
@@ -37,7 +39,7 @@ internal sealed record SqlSource(SqlSourceKind Kind, string Name) : StreamSource
     /// </summary>
     public string[] Whole { get; init; } = [];
 
-    /// <summary>The name of Kafka's connection string.</summary>
+    /// <summary>The name of the connection string of Kafka or PostgreSQL.</summary>
     public string? Server { get; init; }
 
     /// <summary>The encoding applies to all kinds of files.</summary>

@@ -32,7 +32,7 @@ internal sealed record MergedEpoch(SqlSegment[] State, IReadOnlyList<string> Rem
 /// A silo's segments of a SQL stream. The home silo has them all, until a silo requests a shuffle in an epoch marker. All silos see all
 /// markers, so they spread the state in the same epoch. At the end of each epoch, all rows of a key are on one silo.
 /// </summary>
-internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
+internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch), ISqlState
 {
     /// <summary>Below these sizes, merging on one silo costs less than a step and a document on each.</summary>
     private const int SpreadBlockBytes = 192 << 10, SpreadStateBytes = 1 << 20;
@@ -56,7 +56,6 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
 
     public SqlExchange Exchange { get; private set; } = null!;
 
-    /// <summary>The silos whose markers request a shuffle in the epoch that closes next.</summary>
     public HashSet<int> Senders { get; } = [];
 
     private bool IsSpread => _state.Contains(SqlSegment.Spread);
@@ -116,14 +115,12 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
         }
     }
 
-    /// <summary>Notes a block that the silo has read. Returns whether it stays here for a shuffle, or goes to the home silo.</summary>
     public bool Keeps(int bytes)
     {
         _hasBlocks = true;
         return _keepsBlocks |= IsSpread || (_canSpread && bytes >= SpreadBlockBytes);
     }
 
-    /// <summary>Ends the reading of an epoch, after the one before has closed. Returns whether the silo asks for a shuffle.</summary>
     public bool EndReading()
     {
         var asks = _firstShuffle is null ? _keepsBlocks || IsSpread || (_canSpread && PartialBytes >= SpreadStateBytes) : _hasBlocks;

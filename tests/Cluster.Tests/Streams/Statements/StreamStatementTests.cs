@@ -23,7 +23,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     [InlineData("CREATE OR REPLACE STREAM s AS SELECT 1", "DROP STREAM first")]
     [InlineData("CREATE STREAM s AS SELECT 'follow(1)'", "follows no source")]
     [InlineData("CREATE STREAM \"a/b\" AS SELECT 1", "cannot name a stream")]
-    [InlineData("CREATE STREAM s AS FROM follow('a.csv'), follow('b.csv')", "one source")]
+    [InlineData("CREATE STREAM s MIRROR follow('a.csv')", "follow_postgres")]
     [InlineData("CREATE STREAM s AS FROM follow('a.parquet')", "follow_table")]
     [InlineData("CREATE STREAM s AS FROM follow('a.jsonl.gz', header = false)", "no option header")]
     [InlineData("CREATE STREAM s AS FROM follow_table(t, format = 'csv')", "no option format")]
@@ -31,10 +31,10 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     [InlineData("CREATE STREAM s AS FROM follow('a.csv'", "Expected )")]
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') WHERE n > $n", "cannot have parameters")]
     [InlineData("CREATE STREAM s INTO POSTGRES('Password=x', 't') AS SELECT 1", "ConnectionStrings:NAME")]
-    [InlineData("CREATE STREAM s INTO TABLE t KEY (a) AS SELECT 1", "KEY names")]
+    [InlineData("CREATE STREAM s INTO TABLE t KEY (a) CHANGES AS c AS SELECT 1", "KEY names")]
     [InlineData("CREATE STREAM s KEEP 1 YEAR AS SELECT 1", "HOURS or DAYS")]
     [InlineData("CREATE STREAM s AS FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' DAY))", "Write tumble(")]
-    [InlineData("CREATE STREAM s AS FROM session(follow('a.csv'), ts, INTERVAL 1 DAY)", "no session windows")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv') JOIN rates FOR SYSTEM_TIME AS OF ts ON true", "ASOF JOIN")]
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') EMIT CHANGES;", "Remove EMIT")]
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') INTO 'b.csv'", "before the query")]
     [InlineData("ALTER STREAM s RESUME", "START, STOP, SKIP or REFRESH")]
@@ -252,8 +252,8 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         var plan = new ContinuousPlan { Columns = [new("id", "BIGINT")], PartialColumns = [], Partial = "" };
         var warnings = new List<string>();
 
-        SinkCheck.Fit(new SqlSink(SqlSinkKind.Kafka, "t") { Keys = ["id"] }, plan, warnings);
-        SinkCheck.Fit(new SqlSink(SqlSinkKind.Postgres, "t") { Keys = ["ID"] }, plan, warnings);
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Kafka, "t") { Keys = ["id"] }, ResultShape.Of(plan), warnings);
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Postgres, "t") { Keys = ["ID"] }, ResultShape.Of(plan), warnings);
 
         Assert.Contains("PARTITION BY id", Assert.Single(warnings), StringComparison.Ordinal);
     }

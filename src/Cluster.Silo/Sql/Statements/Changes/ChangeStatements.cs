@@ -34,6 +34,10 @@ internal sealed class ChangeStatements(
         return Result(message, version) with { Rows = change.Insert is null ? inserted + updated + deleted : inserted };
     }
 
+    /// <summary>Commits a stream's epoch, unless the table has it. <paramref name="prepare"/> runs again after a conflict.</summary>
+    public Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken stop) =>
+        CommitAsync(name, "MERGE", StatementAttempt.OfSilo(), prepare, stop, epoch);
+
     public async Task<SqlStatementResult> RestoreAsync(RestoreTable restore, StatementAttempt attempt, CancellationToken stop)
     {
         var wanted = restore.Version ?? await TableHistory.VersionAtAsync(
@@ -69,14 +73,15 @@ internal sealed class ChangeStatements(
     private static SqlStatementResult Result(string message, long version) =>
         new() { Version = version, Message = $"{message} (version {version})." };
 
-    private async Task PrepareAsync(RowChange change, ChangeRun run, CancellationToken stop)
+    /// <summary>Adds the effect of a statement to a run.</summary>
+    public async Task PrepareAsync(RowChange change, ChangeRun run, CancellationToken stop)
     {
         var (attempt, target, edit, destination) = run;
         if (change.Insert is { } insert)
         {
             var (_, files) = await rows.UploadAsync(insert.Query, insert.Output, destination, attempt, target, stop).ConfigureAwait(false);
             edit.Added.AddRange(files);
-            edit.Counts = new(files.Sum(file => file.Rows ?? 0), 0, 0);
+            edit.Counts = edit.Counts with { Inserted = edit.Counts.Inserted + files.Sum(file => file.Rows ?? 0) };
         }
 
         if (change.DeletesAll && target.Table.Rows is { } all)
@@ -119,14 +124,15 @@ internal sealed class ChangeStatements(
     }
 
     private async Task<(string Name, long Version, RowCounts Counts)> CommitAsync(
-        string name, string operation, StatementAttempt attempt, Func<ChangeRun, Task> prepare, CancellationToken stop)
+        string name, string operation, StatementAttempt attempt, Func<ChangeRun, Task> prepare, CancellationToken stop,
+        TransactionAction? epoch = null)
     {
         var entry = await catalog.FindTableAsync(name, stop).ConfigureAwait(false);
         names.CheckAccess(entry.Name, entry.Location, attempt);
         for (var runs = 0; runs < MaxRuns; runs++)
         {
             var table = await tables.ReadAsync(entry.Location!, null, stop).ConfigureAwait(false);
-            var edit = new TableEdit(entry.Name, table, attempt.OperationId, tables, time);
+            var edit = new TableEdit(entry.Name, table, attempt.OperationId, tables, time) { Epoch = epoch };
             var run = new ChangeRun(attempt, new(entry.Name, table), edit, new(table.Location, table.Schema));
             if ((edit.FindVersion(table) ?? await TryCommitAsync(run, operation, prepare, stop).ConfigureAwait(false)) is { } version)
                 return (entry.Name, version, RowCounts.Of(await table.Log.ReadCommitAsync(version, stop).ConfigureAwait(false)));

@@ -5,33 +5,24 @@ using NpgsqlTypes;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>A change with its rows as text. It is a truncation if it has no row.</summary>
-/// <param name="Before">The old row.</param>
-/// <param name="After">The new row.</param>
-/// <param name="Relations">The tables or partitions; null for a row of a snapshot.</param>
-/// <param name="IsPartial">Whether the log lacks some of the values.</param>
-/// <param name="Lsn">The address of the transaction's commit record.</param>
-/// <param name="Steps">The <see cref="LogPosition.Steps"/> after the change.</param>
-/// <param name="Time">The commit time.</param>
-internal sealed record LoggedChange(
-    string?[]? Before, string?[]? After, uint[]? Relations = null, bool IsPartial = false, ulong Lsn = 0, long Steps = 0,
-    DateTime Time = default)
-{
-    public bool IsTruncation => Before is null && After is null;
-
-    public long Size => (Before ?? []).Concat(After ?? []).Sum(value => value?.Length ?? 0L);
-}
-
 /// <summary>
 /// A replication session that decodes the changes after a position. It begins at the position's last transaction, or at the slot if that
 /// is later, to check that the server still has the same history.
 /// </summary>
-internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosition start, TimeProvider time) : IAsyncDisposable
+/// <remarks>Columns that are not among <c>columns</c> are NULL. If <c>isAtomic</c>, batches are larger.</remarks>
+internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPosition start, bool isAtomic, TimeProvider time)
+    : IAsyncDisposable
 {
     /// <summary>A transaction is split only if it has more changes than this, or more characters than <see cref="MaxText"/>.</summary>
     public const int MaxRows = 4096;
 
     public const int MaxText = 4_000_000;
+
+    /// <summary>Stands for a large value that an update did not repeat. No text of PostgreSQL has a NUL.</summary>
+    public const string Unchanged = "\0";
+
+    /// <summary>The limits of an atomic batch between transactions and within one. The differences are what is never split.</summary>
+    private static readonly (int Rows, long Text)[] AtomicLimits = [(8000, MaxText), (258_000, MaxText + 32_000_000)];
 
     /// <summary>How long changes accumulate into a batch. Each batch costs the server a few queries.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -41,12 +32,11 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
     private readonly SemaphoreSlim _reading = new(1);
     private readonly LogicalReplicationConnection _connection = slot.NewReplication();
     private readonly CancellationTokenSource _closed = new();
-    private readonly Dictionary<string, int> _places = table.Columns.Index().ToDictionary(at => at.Item.Column.Name, at => at.Index);
+    private readonly Dictionary<uint, (uint[] Id, string[] Names, bool[] Wanted)> _relations = [];
     private IAsyncEnumerator<PgOutputReplicationMessage>? _messages;
     private Task<bool>? _next;
     private (ulong Lsn, DateTime Time)? _transaction;
     private long _steps;
-    private bool _isPartial;
     private LoggedCommit? _replayed;
     private Task _watching = Task.CompletedTask;
     private long _lastRead;
@@ -56,6 +46,10 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
 
     /// <summary>Whether the session has replayed the log up to the position.</summary>
     public bool HasReplayed { get; private set; }
+
+    private (int Rows, long Text) Limit => isAtomic ? AtomicLimits[_transaction is null ? 0 : 1]
+        : _transaction is null ? (MaxRows, MaxText)
+        : (2 * MaxRows, 2 * MaxText);
 
     /// <summary>
     /// Whether the log has lost changes before the position, or gained some. A disk image holds the log up to its slot's confirmed
@@ -124,7 +118,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
         }
 
         var (changes, size, hasWaited) = (new List<LoggedChange>(), 0L, false);
-        while ((_transaction is null ? 1 : 2) is var room && changes.Count < room * MaxRows && size < room * MaxText)
+        while (Limit is var (maxRows, maxText) && changes.Count < maxRows && size < maxText)
         {
             // Keepalive messages move this address past other tables' changes. The next transaction cannot commit before it.
             Reached = _transaction?.Lsn ?? (ulong)_connection.LastReceivedLsn;
@@ -168,50 +162,60 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
 
     private async ValueTask<LoggedChange?> DecodeAsync(PgOutputReplicationMessage message)
     {
-        _isPartial = false;
         switch (message)
         {
             case BeginMessage begin:
                 (_transaction, _steps) = (((ulong)begin.TransactionFinalLsn, begin.TransactionCommitTimestamp), 0);
                 return null;
-            case CommitMessage:
-                _transaction = null;
+            case CommitMessage commit:
+                (_transaction, Reached) = (null, (ulong)commit.TransactionEndLsn);
+                return null;
+            case RelationMessage relation:
+                string[] names = [.. relation.Columns.Select(column => column.ColumnName)];
+                _relations[relation.RelationId] =
+                    ([relation.RelationId], names, [.. names.Select(name => columns?.Contains(name) != false)]);
                 return null;
             case InsertMessage insert:
-                return Change(null, await ReadRowAsync(insert.Relation, insert.NewRow), insert.Relation.RelationId);
-            case FullUpdateMessage update:
-                var before = await ReadRowAsync(update.Relation, update.OldRow);
-                return Change(before, await ReadRowAsync(update.Relation, update.NewRow, before), update.Relation.RelationId);
-            case FullDeleteMessage delete:
-                return Change(await ReadRowAsync(delete.Relation, delete.OldRow), null, delete.Relation.RelationId);
+                return Change(insert.Relation, null, await ReadRowAsync(insert.Relation, insert.NewRow), isWhole: true);
+            case UpdateMessage update:
+                // The log has no old key if the key stays the same.
+                var old = (update as FullUpdateMessage)?.OldRow ?? (update as IndexUpdateMessage)?.Key;
+                var before = old is null ? null : await ReadRowAsync(update.Relation, old);
+                var after = await ReadRowAsync(update.Relation, update.NewRow, before);
+                return Change(update.Relation, before ?? after, after, update is FullUpdateMessage);
+            case DeleteMessage delete:
+                var deleted = await ReadRowAsync(delete.Relation, (delete as FullDeleteMessage)?.OldRow ?? ((KeyDeleteMessage)delete).Key);
+                return Change(delete.Relation, deleted, null, delete is FullDeleteMessage);
             case TruncateMessage truncate:
-                return Change(null, null, [.. truncate.Relations.Select(relation => relation.RelationId)]);
-            case UpdateMessage or DeleteMessage:
-                _isPartial = true;
-                return Change(null, null);
+                return Change([.. truncate.Relations.Select(relation => relation.RelationId)]);
             default:
                 return null;
         }
     }
 
-    private LoggedChange Change(string?[]? before, string?[]? after, params uint[] relations) =>
-        new(before, after, relations, _isPartial, _transaction!.Value.Lsn, _steps += 2, _transaction.Value.Time);
+    private LoggedChange Change(uint[] relations) =>
+        new(null, null, relations, _transaction!.Value.Lsn, _steps += 2, _transaction.Value.Time);
+
+    private LoggedChange Change(RelationMessage relation, string?[]? before, string?[]? after, bool isWhole)
+    {
+        var (id, names, _) = _relations[relation.RelationId];
+        var old = isWhole ? OldRow.Whole
+            : relation.ReplicaIdentity == RelationMessage.ReplicaIdentitySetting.Default ? OldRow.Key
+            : OldRow.Unknown;
+        return Change(id) with { Before = before, After = after, Names = names, OldRow = old };
+    }
 
     private async ValueTask<string?[]> ReadRowAsync(RelationMessage relation, ReplicationTuple values, string?[]? before = null)
     {
-        var (row, column, found) = (new string?[_places.Count], 0, 0);
+        var (row, wanted, column) = (new string?[values.NumColumns], _relations[relation.RelationId].Wanted, 0);
         await foreach (var value in values)
         {
-            // An update does not repeat a large value that stays the same.
-            if (_places.TryGetValue(relation.Columns[column++].ColumnName, out var i)
-                && (before is not null || !value.IsUnchangedToastedValue))
-            {
-                row[i] = value.IsUnchangedToastedValue ? before![i] : value.IsDBNull ? null : await value.Get<string>();
-                found++;
-            }
+            row[column] = !wanted[column] || value.IsDBNull ? null
+                : value.IsUnchangedToastedValue ? before?[column] ?? Unchanged
+                : await value.Get<string>();
+            column++;
         }
 
-        _isPartial |= found < row.Length;
         return row;
     }
 }

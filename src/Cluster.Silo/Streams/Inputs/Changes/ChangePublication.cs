@@ -25,9 +25,10 @@ internal sealed class ChangePublication(string name)
         """;
 
     /// <exception cref="ClusterException">The user may not create it.</exception>
-    public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    public async Task CreateAsync(NpgsqlConnection connection, string[] tables, CancellationToken cancellationToken)
     {
-        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {table.Quoted}"
+        var names = string.Join(", ", tables);
+        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {names}"
             + (ChecksGeneratedColumns(connection) ? $" WITH {PublishStored}" : "");
         try
         {
@@ -35,7 +36,7 @@ internal sealed class ChangePublication(string name)
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            throw new ClusterException($"The database user may not publish {table.Quoted}: {e.MessageText}. As a superuser, run: "
+            throw new ClusterException($"The database user may not publish {names}: {e.MessageText}. As a superuser, run: "
                 + $"{publish}; ALTER PUBLICATION {name} OWNER TO \"{connection.UserName}\"");
         }
     }

@@ -12,7 +12,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 {
     /// <summary>Values travel as text, which must be exact whatever the server's defaults. A snapshot may take hours.</summary>
     private const string Settings = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c jit=off -c row_security=off "
-        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local";
+        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local -c bytea_output=hex";
 
     /// <summary>A server refuses a connection with a setting that it does not know. These came with versions 14 and 17.</summary>
     private const string DisableTimeouts = "SELECT string_agg('-c ' || name || '=' || set_config(name, '0', false), ' ') FROM pg_settings "
@@ -22,10 +22,10 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         SELECT pg_current_wal_flush_lsn(),
           (SELECT confirmed_flush_lsn FROM pg_replication_slots
            WHERE slot_name = $1 AND database = current_database() AND wal_status <> 'lost'),
-          (SELECT concat_ws('.', p.oid, {ChangePublication.Version}, r.oid)
+          (SELECT string_agg(concat_ws('.', p.oid, {ChangePublication.Version}, r.oid), ' ' ORDER BY r.oid)
            FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
-           WHERE pubname = $1 AND prrelid = $2::regclass AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
-             AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL)
+           WHERE pubname = $1 AND prrelid = ANY($2::regclass[]) AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
+             AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL HAVING count(*) = cardinality($2))
         """;
 
     private const string Evict =
@@ -76,20 +76,20 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         }
     }
 
-    public async Task<SlotState> FindAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    public async Task<SlotState> FindAsync(NpgsqlConnection connection, string[] tables, CancellationToken cancellationToken)
     {
         var askedAt = time.GetTimestamp();
-        var row = (await connection.QueryAsync(FindState, [name, table.Quoted], cancellationToken))[0];
+        var row = (await connection.QueryAsync(FindState, [name, tables], cancellationToken))[0];
         return new(
             (ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string, askedAt);
     }
 
     /// <summary>Creates the publication and the slot, unless valid ones exist. Waits for open write transactions.</summary>
-    public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    public async Task CreateAsync(NpgsqlConnection connection, string[] tables, CancellationToken cancellationToken)
     {
-        var state = await FindAsync(connection, table, cancellationToken);
+        var state = await FindAsync(connection, tables, cancellationToken);
         if (state.Publication is null)
-            await Publication.CreateAsync(connection, table, cancellationToken);
+            await Publication.CreateAsync(connection, tables, cancellationToken);
 
         if (state.Confirmed is null)
         {

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Data.Pairs;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
@@ -22,6 +24,15 @@ internal sealed record LogPosition
     /// <summary>The primary key of the last row of an incomplete snapshot.</summary>
     public string[]? Key { get; init; }
 
+    /// <summary>The number of the table that <see cref="Key"/> belongs to. The tables before it are complete.</summary>
+    public int Table { get; init; }
+
+    /// <summary>How many rows the snapshot has emitted.</summary>
+    public long Copied { get; init; }
+
+    /// <summary>The server's estimate of the snapshot's rows.</summary>
+    public long Expected { get; init; }
+
     /// <summary>Whether the rows of an earlier snapshot have yet to be cleared.</summary>
     public bool MustClear { get; init; }
 
@@ -39,7 +50,14 @@ internal sealed record LogPosition
     /// <summary>Null until the snapshot begins.</summary>
     public CatalogMark? Mark { get; init; }
 
+    /// <summary>The marks of the tables after the first.</summary>
+    public CatalogMark[] OtherMarks { get; init; } = [];
+
     public static LogPosition Parse(string? text) => string.IsNullOrEmpty(text) ? new() : JsonSerializer.Deserialize<LogPosition>(text)!;
+
+    public CatalogMark MarkOf(int table) => table == 0 ? Mark! : OtherMarks[table - 1];
+
+    public LogPosition With(CatalogMark[] marks) => this with { Mark = marks[0], OtherMarks = marks[1..] };
 
     public string Write() => JsonSerializer.Serialize(this);
 }
@@ -54,4 +72,11 @@ internal readonly record struct LoggedCommit(ulong Lsn, DateTime? Time);
 /// <param name="Files">A hash of the file numbers, which change when the table is rewritten.</param>
 /// <param name="Partitions">Each partition, with the transaction that attached it.</param>
 /// <param name="Labels">A hash of each enum label and each composite type that the columns use.</param>
-internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels);
+internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels)
+{
+    /// <summary>The highest number that a column of the table has had.</summary>
+    public int LastColumn { get; init; }
+
+    /// <summary>If all columns are read, those that were added after the snapshot began, with their values in earlier rows.</summary>
+    public Dictionary<string, string?>? Added { get; init; }
+}

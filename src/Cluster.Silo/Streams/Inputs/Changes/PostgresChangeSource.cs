@@ -1,4 +1,7 @@
+using System.Globalization;
+using System.Reflection;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
@@ -6,12 +9,13 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>The rows of a table, and then its changes in commit order.</summary>
-internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfiguration configuration, TimeProvider time)
+/// <summary>The rows of some tables, and then their changes in commit order.</summary>
+/// <remarks>If <c>isAtomic</c>, results wait for the end of a snapshot or a transaction.</remarks>
+internal abstract class PostgresLogSource<T>(
+    string database, string[] names, bool isAtomic, IConfiguration configuration, TimeProvider time)
     : IStreamSource<RowChange<T>>, IOwningSource
 {
-    private readonly RecordShape _shape = RecordShape.Of(typeof(T));
-    private readonly string _connection = PostgresTable.ConnectionString(configuration, changes.Database);
+    private readonly string _connection = PostgresTable.ConnectionString(configuration, database);
 
     public StreamPlan Plan { get; set; } = null!;
 
@@ -19,10 +23,62 @@ internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfi
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => new(["changes"]);
 
+    public string? ProgressAt(string? position) => !isAtomic ? null : LogPosition.Parse(position) switch
+    {
+        { IsCopied: false } at => string.Create(
+            CultureInfo.InvariantCulture,
+            $"Reading the snapshot of {names[at.Table]}: {at.Copied:N0} of about {Math.Max(at.Copied, at.Expected):N0} rows in all."),
+        { Steps: > 0 } at => string.Create(CultureInfo.InvariantCulture, $"Within a transaction, after {at.Steps / 2:N0} changes."),
+        _ => null,
+    };
+
     public ValueTask<IStreamReader<RowChange<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var slot = new ChangeSlot(_connection, ChangeSlot.NameOf(Plan, Plan.Of(PieceKind.Source).ElementAt(Number)), time);
-        var feed = new PostgresFeed<T>(slot, changes.Table, _shape, LogPosition.Parse(position), time);
-        return new(new ChangeReader<T>(feed, $"the table {changes.Table}", position, time));
+        var feed = new PostgresFeed<T>(slot, new(NewTables(), LogPosition.Parse(position), isAtomic), time);
+        return new(new ChangeReader<T>(feed, $"the table{(names.Length > 1 ? "s" : "")} {string.Join(", ", names)}", position, time));
+    }
+
+    protected abstract FollowedTable<T>[] NewTables();
+}
+
+internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfiguration configuration, TimeProvider time)
+    : PostgresLogSource<T>(changes.Database, [changes.Table], isAtomic: false, configuration, time)
+{
+    protected override FollowedTable<T>[] NewTables() => [new TypedTable<T, T>(changes.Table, row => row, default)];
+}
+
+internal sealed class PostgresTextSource(PostgresTables source, IConfiguration configuration, TimeProvider time)
+    : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time)
+{
+    protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i))];
+}
+
+internal sealed class PostgresRecordSource<TRows>(PostgresTables<TRows> source, IConfiguration configuration, TimeProvider time)
+    : PostgresLogSource<DatabaseRow>(source.Database, source.Tables, isAtomic: true, configuration, time)
+{
+    protected override FollowedTable<DatabaseRow>[] NewTables()
+    {
+        var (tables, create) = (new List<FollowedTable<DatabaseRow>>(), ((Delegate)NewTable<bool>).Method.GetGenericMethodDefinition());
+        for (var rest = typeof(TRows); rest.GenericTypeArguments is [var row, var next]; rest = next)
+        {
+            tables.Add((FollowedTable<DatabaseRow>)create.MakeGenericMethod(row)
+                .Invoke(this, BindingFlags.DoNotWrapExceptions, null, [tables.Count], null)!);
+        }
+
+        return [.. tables];
+    }
+
+    private TypedTable<TRow, DatabaseRow> NewTable<TRow>(int number)
+    {
+        var (codec, bytes) = (new CodecSet(forKeys: false).Get<TRow>(), new RowWriter());
+        return new(source.Tables[number], Serialize, new(number, []));
+
+        DatabaseRow Serialize(TRow row)
+        {
+            bytes.Length = 0;
+            codec.Write(bytes, row);
+            return new(number, bytes.Written.ToArray());
+        }
     }
 }

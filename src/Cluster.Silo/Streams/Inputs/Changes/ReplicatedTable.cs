@@ -23,7 +23,8 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             SELECT hashtext(oid || ' ' || enumlabel) FROM pg_enum WHERE enumtypid = ANY (ARRAY(TABLE used))
             UNION ALL SELECT hashtext(string_agg(concat_ws(' ', f.attrelid, f.attname, f.atttypid), ' ' ORDER BY f.attnum))
             FROM pg_type c JOIN pg_attribute f ON f.attrelid = c.typrelid WHERE c.oid = ANY (ARRAY(TABLE used)) GROUP BY c.oid ORDER BY 1),
-          EXISTS (SELECT FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype)), has_column_privilege(attrelid, attnum, 'SELECT')
+          EXISTS (SELECT FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype)), has_column_privilege(attrelid, attnum, 'SELECT'),
+            attnum::int
         FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY key, attnum
         """;
 
@@ -44,33 +45,52 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             WHEN depth = 0 AND row_security_active(id) THEN 'Replication ignores the row security of %s. Use a role with BYPASSRLS.'
           END, id::regclass),
           CASE WHEN relpersistence <> 'p' THEN format('%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.', id::regclass) END,
-          CASE WHEN relkind = 'r' AND relreplident <> 'f' THEN format('ALTER TABLE %s REPLICA IDENTITY FULL', id::regclass) END
+          CASE WHEN relkind = 'r' AND relreplident <> 'f' THEN format('ALTER TABLE %s REPLICA IDENTITY FULL', id::regclass) END,
+            format(CASE
+                WHEN EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisprimary AND NOT indimmediate)
+                    THEN 'The primary key of %s is deferrable, so it does not identify a changed row. Recreate it without DEFERRABLE.'
+                WHEN relkind = 'r' AND relreplident NOT IN ('d', 'f')
+                    THEN 'Its primary key is not logged. Run ALTER TABLE %s REPLICA IDENTITY DEFAULT.'
+            END, id::regclass),
+            relnatts::int
         FROM tree JOIN pg_class ON oid = id ORDER BY depth, id
         """;
 
     /// <summary>A publication of the partition itself may leave out columns. With a full identity, updates would then fail.</summary>
     private const string FindOwnPublication = "SELECT 1 FROM pg_publication_rel WHERE prrelid = $1::oid";
 
+    /// <summary>A column that is added with a constant default has that value in the catalog, and not in the earlier rows.</summary>
+    private const string FindMissing =
+        "SELECT DISTINCT (attmissingval::text::text[])[1] FROM pg_attribute WHERE attrelid = ANY($1::oid[]) AND attname = $2";
+
+    /// <summary>The <see cref="Leaves"/> as a parameter of a query.</summary>
+    public long[] LeafIds => [.. Leaves.Select(id => (long)id)];
+
+    public ReplicatedColumn[] Keys { get; } = Array.FindAll(Columns, read => read.IsKey);
+
+    /// <inheritdoc cref="CatalogMark.LastColumn"/>
+    public int LastColumn { get; init; }
+
     public HashSet<uint> Leaves { get; } = [.. Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id)];
 
     /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
     public static async Task<ReplicatedTable> FindAsync(
-        NpgsqlConnection connection, string name, RecordShape shape, CancellationToken cancellationToken)
+        NpgsqlConnection connection, string name, string[]? names, bool needsOldRows, CancellationToken cancellationToken)
     {
         // An ALTER TABLE that commits between two queries would otherwise look like two harmless changes.
         await using var moment = await connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);
         var table = await PostgresTable.FindAsync(connection, name, cancellationToken)
             ?? throw new ClusterException(
                 $"The database {connection.Database} has no table {name}. Create it, or name it with its schema.");
-        var wanted = shape.Members.Select(member => table.Column(member.Name).Name).ToHashSet();
+        var wanted = names?.Select(column => table.Column(column).Name).ToHashSet();
         var relations = await connection.QueryAsync(FindRelations, [table.Quoted], cancellationToken);
         var all = await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken);
-        var columns = all.FindAll(row => row[4] is not null || wanted.Contains($"{row[0]}"));
+        var columns = all.FindAll(row => row[4] is not null || (wanted?.Contains($"{row[0]}") ?? row[3] is ""));
 
         // ORDER BY always finds a type's operators, but a comparison would silently treat a citext key as text.
         var hidden = columns.Where(row => row[4] is not null && row[7] is false).Select(row => table.Column($"{row[0]}").Type)
             .FirstOrDefault(type => type.Contains('.', StringComparison.Ordinal));
-        var problem = relations.Select(row => row[5]).OfType<string>().FirstOrDefault()
+        var problem = relations.Select(row => row[5] ?? (needsOldRows ? null : row[8])).OfType<string>().FirstOrDefault()
             ?? (columns.TrueForAll(row => row[4] is null) ? "It has no primary key. Add one."
             : all.Find(row => row[3] is "v") is { } computed
                 ? $"With the virtual column {computed[0]}, PostgreSQL would reject each UPDATE and DELETE. Recreate the column as STORED."
@@ -85,13 +105,45 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
                 [
                     .. columns.Select(row => new ReplicatedColumn(
                         table.Column($"{row[0]}"), $"{row[1]}", (uint)row[2]!, row[4] is not null, $"{row[5]}",
-                        (int[])row[6]!, row[7] is true)),
+                        (int[])row[6]!, row[7] is true, (int)row[9]!)),
                 ],
                 [
                     .. relations.Select(row => new ReplicatedRelation(
                         (uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true, row[7] as string)),
                 ],
-                relations.Select(row => row[6]).OfType<string>().FirstOrDefault());
+                relations.Select(row => row[6]).OfType<string>().FirstOrDefault())
+            {
+                LastColumn = (int)relations[0][9]!,
+            };
+    }
+
+    public static void ThrowIfOverlapping(IEnumerable<ReplicatedTable> tables)
+    {
+        var seen = new HashSet<uint>();
+        if (tables.FirstOrDefault(table => !table.Leaves.All(seen.Add)) is { } twice)
+        {
+            throw new ClusterException(
+                $"The stream also reads the rows of {twice.Table.Quoted} under another name. Use one name for them.");
+        }
+    }
+
+    public ReplicatedTable UpTo(int lastColumn) => this with { Columns = Array.FindAll(Columns, read => read.Number <= lastColumn) };
+
+    /// <summary>Extends <see cref="CatalogMark.Added"/>. Returns null if the earlier rows may not all have the same value.</summary>
+    public async Task<Dictionary<string, string?>?> FindAddedAsync(
+        NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
+    {
+        var (values, added) = (before.Added?.ToDictionary() ?? [], Array.FindAll(Columns, read => read.Number > before.LastColumn));
+        foreach (var name in added.Select(read => read.Column.Name))
+        {
+            if (await connection.QueryAsync(FindMissing, [LeafIds, name], cancellationToken) is not [var only])
+                return null;
+
+            values[name] = (string?)only[0];
+        }
+
+        // A column that came and went meanwhile may have had the same name.
+        return before.Files == now.Files && added[^1].Number - before.LastColumn == added.Length && !added[0].IsKey ? values : null;
     }
 
     /// <summary>
@@ -129,7 +181,10 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         Hash(Columns.Select(read => read.Writer)),
         Hash(Relations.Select(relation => relation.File)),
         [.. Relations.Skip(1).Select(relation => relation.Link)],
-        [.. Columns.SelectMany(read => read.Labels)]);
+        [.. Columns.SelectMany(read => read.Labels)])
+    {
+        LastColumn = LastColumn,
+    };
 
     /// <summary>Returns why rows may have changed between two marks without being logged, or null.</summary>
     public async Task<string?> FindGapAsync(
@@ -158,7 +213,7 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 
 /// <summary>A column that is read. <c>Writer</c> is the transaction that last altered it, and <c>Collation</c> a clause of SQL.</summary>
 internal sealed record ReplicatedColumn(
-    PostgresColumn Column, string Id, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum);
+    PostgresColumn Column, string Id, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum, int Number);
 
 /// <summary>
 /// A table or a partition. A leaf stores rows. <c>Link</c> changes when a partition is attached again. <c>SetIdentity</c> is the statement

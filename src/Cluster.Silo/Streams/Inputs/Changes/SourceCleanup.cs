@@ -13,6 +13,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal sealed partial class SourceCleanup(StreamServices services, IConfiguration configuration, ILogger<SourceCleanup> logger)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+    private static readonly Type[] SlotSources = [typeof(PostgresChanges<>), typeof(PostgresTables), typeof(PostgresTables<>)];
 
     /// <summary>Cleans up after the sources that the next plan lacks. Logs and returns what an operator has to do, if anything.</summary>
     public async Task<string?> RunAsync(StreamPlan plan, StreamPlan? next, CancellationToken cancellationToken)
@@ -26,7 +27,7 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
                 case [_, nameof(ViewChanges<>), ..]:
                     await new ViewJournal(services.Documents(plan.Name, cancellationToken), plan, source).DeleteAsync();
                     break;
-                case [_, nameof(PostgresChanges<>), ..]:
+                case [_, nameof(PostgresChanges<>) or nameof(PostgresTables), ..]:
                     drops.Add(DropAsync(plan, ChangeSlot.NameOf(plan, source)));
                     break;
             }
@@ -36,7 +37,7 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
     }
 
     private static IEnumerable<string> DatabasesOf(PlanNode node) =>
-        node.Inputs.Count == 0 && node.Types.Any(type => type.Name == typeof(PostgresChanges<>).FullName)
+        node.Inputs.Count == 0 && node.Types.Any(type => SlotSources.Any(source => source.FullName == type.Name))
             ? [JsonSerializer.Deserialize<PostgresChanges<object>>(node.Settings!)!.Database]
             : node.Inputs.SelectMany(DatabasesOf);
 

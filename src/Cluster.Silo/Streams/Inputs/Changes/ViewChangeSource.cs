@@ -106,7 +106,8 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
     {
         try
         {
-            var parsed = _record.Parse(Encoding.UTF8.GetBytes(line));
+            var json = Encoding.UTF8.GetBytes(line);
+            var parsed = typeof(T) == typeof(SqlEvent) ? new SqlEvent(json) : _record.Parse(json);
             var row = parsed is Cell cell ? cell.Value : (T?)parsed;
             return Enumerable.Repeat<RowChange<T>>(
                 count > 0 ? new(ChangeKind.Insert, default, row, time) : new(ChangeKind.Delete, row, default, time), Math.Abs(count));

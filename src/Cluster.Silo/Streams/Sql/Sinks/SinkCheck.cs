@@ -1,3 +1,5 @@
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Sql.Planning;
@@ -14,15 +16,25 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Sql.Sinks;
 
+/// <summary>What a sink must know of a query's result.</summary>
+/// <param name="Columns">Its columns.</param>
+/// <param name="IsAppendOnly">Whether the sink gets each row once, and never its removal.</param>
+/// <param name="RepeatsKeys">Whether nothing keeps its rows from having the same KEY.</param>
+/// <param name="Key">The columns that KEY must include; null if none are known to identify a row.</param>
+internal sealed record ResultShape(IReadOnlyList<ResultColumn> Columns, bool IsAppendOnly, bool RepeatsKeys, IReadOnlyList<string>? Key)
+{
+    public static ResultShape Of(ContinuousPlan plan) => new(plan.Columns, plan.IsAppendOnly, plan.Final is null, plan.Key);
+}
+
 /// <summary>Checks before a SQL stream is created that its sinks can follow its result, and that its creator may write to them.</summary>
 internal sealed class SinkCheck(
     WriteRules rules, FileGuard guard, TableWrites writes, TableCatalog catalog, CatalogStatements names, IServiceProvider services)
 {
     /// <summary>Returns the sink with the columns of the result.</summary>
     /// <exception cref="SqlFailedException">The sink would come to differ from the result.</exception>
-    public static SqlSink Fit(SqlSink sink, ContinuousPlan plan, List<string> warnings)
+    public static SqlSink Fit(SqlSink sink, ResultShape result, List<string> warnings)
     {
-        var columns = plan.Columns.Select(column => new SqlField(column.Name, column.Type)).ToList();
+        var columns = result.Columns.Select(column => new SqlField(column.Name, column.Type)).ToList();
         var keys = Array.ConvertAll(sink.Keys, key => Find(key) ?? throw new SqlFailedException(
             $"The result has no column {key} for KEY. It has {string.Join(", ", columns.Select(column => column.Name))}."));
         if (sink.ChangeColumn is { } change)
@@ -31,24 +43,24 @@ internal sealed class SinkCheck(
                 ? new SqlField(change, "INTEGER")
                 : throw new SqlFailedException($"The result already has a column {change}. Give CHANGES AS another name."));
         }
-        else if (!plan.IsAppendOnly && !sink.TakesRemovals)
+        else if (!result.IsAppendOnly && !sink.TakesRemovals)
         {
             throw new SqlFailedException(
                 $"The rows of this result change, and the stream can only append to {sink.Name}. Add CHANGES AS change after the sink "
-                + "to log each row that enters (1) or leaves (-1) the result, or write to PostgreSQL with a KEY. "
+                + "to log each row that enters (1) or leaves (-1) the result, or give a table or PostgreSQL a KEY. "
                 + "Windows with a lateness need neither, because each is written once.");
         }
-        else if (sink.TakesRemovals && plan.Final is null)
+        else if (sink.TakesRemovals && result.RepeatsKeys)
         {
             warnings.Add("Of rows with the same KEY, the table keeps one, which may not be the latest. To choose it, add "
                 + $"QUALIFY row_number() OVER (PARTITION BY {string.Join(", ", keys)} ORDER BY time DESC) = 1.");
         }
-        else if (sink.TakesRemovals && plan.Key?.All(keys.Contains) != true)
+        else if (sink.TakesRemovals && result.Key?.All(keys.Contains) != true)
         {
             throw new SqlFailedException("Several rows of the result could have the same KEY, and would overwrite each other. "
-                + (plan.Key is null
+                + (result.Key is null
                     ? "Select all columns of GROUP BY as they are and list them in KEY, or use CHANGES AS."
-                    : $"Use KEY ({string.Join(", ", plan.Key)})."));
+                    : $"Use KEY ({string.Join(", ", result.Key)})."));
         }
 
         return sink with { Columns = [.. columns], Keys = keys };
@@ -73,7 +85,7 @@ internal sealed class SinkCheck(
             }))];
         }
 
-        return sink?.Kind == SqlSinkKind.Table && await catalog.FindAsync(sink.Name, stop) is { Location: not null }
+        return sink is { IsTable: true } && await catalog.FindAsync(sink.Name, stop) is { Location: not null }
             ? [.. (await catalog.ReadAsync(sink.Name, null, stop)).Schema.Columns.Select(one => new SqlField(one.Name, one.SqlType))]
             : [];
     }
@@ -84,7 +96,7 @@ internal sealed class SinkCheck(
         var output = new StreamOutput("check", 0);
         switch (sink.Kind)
         {
-            case SqlSinkKind.Table:
+            case SqlSinkKind.Table or SqlSinkKind.KeyedTable:
                 var write = await writes.BeginAsync(sink.Name, WriteMode.Append, attempt.OperationId, null, stop);
                 names.CheckAccess(write.Name, write.Location, attempt);
                 var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
@@ -96,7 +108,9 @@ internal sealed class SinkCheck(
                     && (await catalog.ReadAsync(sink.Name, null, stop)).Files.Count > 0)
                 {
                     attempt.Warnings.Add($"The table {sink.Name} already has rows. The stream reads its source from the beginning, "
-                        + "so it repeats those that an earlier stream wrote.");
+                        + (sink.Keys.Length == 0
+                            ? "so it repeats those that an earlier stream wrote."
+                            : "and leaves rows with other keys."));
                 }
 
                 break;
@@ -108,6 +122,9 @@ internal sealed class SinkCheck(
                     await topic.LastPublishedAsync(stop);
 
                 break;
+            case SqlSinkKind.Postgres when source.Kind == SqlSourceKind.Postgres && SqlText.IsSameName(source.Name, sink.Name)
+                && SqlText.IsSameName(source.Server, sink.Server!):
+                throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
             case SqlSinkKind.Postgres when Array.Find(sink.Columns, column => column.Type == "BLOB") is { } binary:
                 throw new SqlFailedException($"PostgreSQL would misread the BLOB {binary.Name}. Select '\\x' || hex({binary.Name}).");
             case SqlSinkKind.Postgres:

@@ -20,6 +20,8 @@ internal static class SqlSinks
             SqlSinkKind.Csv => OfValues(ActivatorUtilities.CreateInstance<CsvRowSink>(services, sink, output)),
             SqlSinkKind.Table => OfValues(ActivatorUtilities.CreateInstance<TableSink<string?[]>>(
                 services, new TableOutput<string?[]>(sink.Name, sink.PartitionBy), output, TableFields.Of(sink.Columns))),
+            SqlSinkKind.KeyedTable => OfValues(ActivatorUtilities.CreateInstance<TableSink<string?[]>>(
+                services, new KeyedTableOutput<string?[]>(sink.Name, sink.Keys, sink.PartitionBy), output, TableFields.Of(sink.Columns))),
             SqlSinkKind.Postgres => OfValues(Postgres(sink, output, services)),
             SqlSinkKind.Kafka => new RowSink<KeyedText>(
                 StreamConnectors.Create(new KafkaOutput<KeyedText>(sink.Server!, sink.Name, nameof(KeyedText.Key)), output, services),

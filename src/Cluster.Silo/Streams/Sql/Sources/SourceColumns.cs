@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Sql;
@@ -6,10 +7,12 @@ using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
 
@@ -27,7 +30,7 @@ internal sealed class SourceColumns(
     private static readonly TimeSpan SamplingTimeout = TimeSpan.FromSeconds(15);
 
     public async Task<SqlSource> FixAsync(
-        SqlSource source, SqlQuestion query, Func<Task<SqlField[]>> findTargets, StatementAttempt attempt, CancellationToken stop)
+        SqlSource source, SqlQuestion query, Func<Task<SqlField[]>>? findTargets, StatementAttempt attempt, CancellationToken stop)
     {
         var given = await NormalizeAsync(source.Columns, stop);
         var columns = source.Kind switch
@@ -43,12 +46,25 @@ internal sealed class SourceColumns(
             throw new SqlFailedException($"A CSV file cannot hold {deep.Name} as {deep.Text}. Make it VARCHAR, and cast it in the query.");
 
         var tree = given.Length > 0 ? null : await new PlanningSession(workers, newBinder, query.Folder, stop).ParseAsync(query.Text);
-        if (tree is not null && source.Kind is not (SqlSourceKind.Table or SqlSourceKind.Text))
+        if (tree is not null && findTargets is not null && source.Kind is not (SqlSourceKind.Table or SqlSourceKind.Text))
             columns = TargetColumns.Apply(columns, tree, await findTargets(), attempt.Warnings);
 
         source = source with { Columns = columns, IsInferred = given.Length == 0, Whole = tree is null ? [] : WholeNames.Of(tree) };
         await SqlSources.Create(source, services).FindPartsAsync(stop);
         return source;
+    }
+
+    /// <summary>Returns a source with the columns of another stream's view.</summary>
+    public async Task<SqlSource> FixViewAsync(SqlSource source, CancellationToken stop)
+    {
+        if (await services.GetRequiredService<StreamFinder>().FindViewAsync(source.Name, stop) is null)
+        {
+            throw new SqlFailedException(
+                $"No stream has a view {source.Name}. SHOW STREAMS lists the streams. For a table, use follow_table.");
+        }
+
+        var answer = await queries.RunAsync(Question($"DESCRIBE FROM {SqlText.Identifier(source.Name)}"), stop);
+        return source with { Columns = Described(answer, $"The view {source.Name} cannot be read.") };
     }
 
     private static SqlQuestion Question(string text) => new(text, new byte[sizeof(int)], "", int.MaxValue);
@@ -66,7 +82,7 @@ internal sealed class SourceColumns(
             + (source.Kind == SqlSourceKind.Json ? " Each line must have one whole JSON object." : ""));
 
     /// <summary>Only DuckDB's own spelling of a type is stored.</summary>
-    private async Task<SqlField[]> NormalizeAsync(SqlField[] columns, CancellationToken stop)
+    public async Task<SqlField[]> NormalizeAsync(SqlField[] columns, CancellationToken stop)
     {
         const string Failure = "A type in columns is not valid.";
         var casts = string.Join(", ", columns.Select(column => $"CAST(NULL AS {column.Type}\n) AS {SqlText.Identifier(column.Name)}"));

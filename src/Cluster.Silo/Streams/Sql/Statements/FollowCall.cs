@@ -1,3 +1,4 @@
+using Cluster.Shared;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Streams;
 
@@ -6,7 +7,8 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 /// <summary>Parses the call that names a stream's source, such as <c>follow('clicks/*.jsonl', columns = {page: 'VARCHAR'})</c>.</summary>
 internal static class FollowCall
 {
-    public static readonly string[] Functions = ["follow", "follow_kafka", "follow_pushed", "follow_table"];
+    public static readonly string[] Functions =
+        ["follow", "follow_kafka", "follow_pushed", "follow_table", "follow_postgres", "follow_view"];
 
     public static bool IsNext(StatementReader reader) => Array.Exists(Functions, reader.Next.Is) && reader.Peek(1).Is("(");
 
@@ -14,13 +16,15 @@ internal static class FollowCall
     {
         var function = reader.Name().ToLowerInvariant();
         reader.Expect("(");
-        var server = function == "follow_kafka" ? StreamParser.Server(reader) : null;
+        var server = function is "follow_kafka" or "follow_postgres" ? StreamParser.Server(reader) : null;
         var source = function switch
         {
             "follow" => new SqlSource(SqlSourceKind.Json, StreamParser.FullPath(reader, folder)),
             "follow_kafka" => new SqlSource(SqlSourceKind.Kafka, reader.Text()) { Server = server },
             "follow_table" => new SqlSource(SqlSourceKind.Table, reader.NameOrText()),
-            _ => new SqlSource(SqlSourceKind.Pushed, "events"),
+            "follow_postgres" => new SqlSource(SqlSourceKind.Postgres, reader.Text()) { Server = server },
+            "follow_view" => new SqlSource(SqlSourceKind.View, reader.NameOrText()),
+            _ => new SqlSource(SqlSourceKind.Pushed, reader.Next.Kind is SqlTokenKind.Literal ? reader.Text() : "events"),
         };
         var given = new HashSet<string>(StringComparer.Ordinal);
         while (!reader.Sees(")") && (reader.Peek(-1).Is("(") || reader.Take(",")))
@@ -37,13 +41,15 @@ internal static class FollowCall
 
         string[] allowed = source.Kind switch
         {
+            SqlSourceKind.Postgres => ["types"],
+            SqlSourceKind.View => [],
             _ when function != "follow" => ["columns"],
             SqlSourceKind.Json => ["columns", "format", "encoding"],
             SqlSourceKind.Csv => ["columns", "format", "encoding", "delim", "header", "decimal_separator", "day_first"],
             _ => ["format", "encoding"],
         };
         if (given.Except(allowed).FirstOrDefault() is { } unknown)
-            throw reader.Error($"This source has no option {unknown}. It has {string.Join(", ", allowed)}.");
+            throw reader.Error($"This source has no option {unknown}. It has {string.Join(", ", allowed.DefaultIfEmpty("none"))}.");
 
         reader.Expect(")");
         return source;
@@ -53,7 +59,7 @@ internal static class FollowCall
     {
         switch (option)
         {
-            case "columns":
+            case "columns" or "types":
                 return source with { Columns = Columns(reader) };
             case "format":
                 return source with { Kind = FormatOf(reader.Text(), reader) };

@@ -1,3 +1,4 @@
+using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
@@ -26,10 +27,16 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
             throw TableCatalog.Exists(entry);
 
         var sinks = new[] { create.Sink, create.DeadLetters }.OfType<SqlSink>().ToList();
-        if (sinks is [var first, var second] && first.Kind == second.Kind && IsSame(first.Name, second.Name))
+        if (sinks is [var first, var second] && (first.Kind == second.Kind || (first.IsTable && second.IsTable))
+            && IsSame(first.Name, second.Name))
+        {
             throw new SqlFailedException($"The results and the dead letters both go to {first.Name}. Give each its own sink.");
+        }
 
-        var written = sinks.Where(sink => sink.Kind == SqlSinkKind.Table).Select(sink => sink.Name).ToList();
+        var written = sinks.Concat(create.Copies).Where(sink => sink.IsTable).Select(sink => sink.Name).ToList();
+        if (ClearNames.Repeated(written) is { } twice)
+            throw new SqlFailedException($"The stream would write the table {twice} twice. Give a copy another name with AS.");
+
         if (written.Exists(table => IsSame(table, create.Name)))
             throw new SqlFailedException($"The stream's result is the view {create.Name}, so its table needs another name.");
 

@@ -15,23 +15,18 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <summary>Runs CREATE STREAM. The stream's life is the statement's ID, by which a repeated attempt recognizes it.</summary>
 internal sealed class StreamCreation(
-    StreamCatalog catalog, SourceColumns sources, StreamPlanner planner, SinkCheck sinks, SqlPipelines pipelines, StreamFinder finder,
-    IGrainFactory grains, TimeProvider time)
+    StreamCatalog catalog, StreamPreparation preparation, SqlPipelines pipelines, StreamFinder finder, IGrainFactory grains)
 {
-    private static readonly SqlField[] LetterColumns =
-        [new(nameof(DeadLetter.Event), "VARCHAR"), new(nameof(DeadLetter.Place), "VARCHAR"), new(nameof(DeadLetter.Error), "VARCHAR")];
-
     public async Task<string> RunAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
     {
         if (await catalog.FindAsync(create.Name, stop) is { } existing)
             return Outcome(existing, "");
 
         await catalog.ThrowIfClashAsync(create, stop);
-        var copiedAt = time.GetUtcNow();
-        (SqlSource, ContinuousPlan, SqlSink?) prepared;
+        PreparedStream prepared;
         try
         {
-            prepared = await RefusingAsync(PrepareAsync(create, attempt, stop));
+            prepared = await RefusingAsync(preparation.RunAsync(create, attempt, stop));
         }
         catch (Exception e) when (e is SqlFailedException or TableException)
         {
@@ -41,15 +36,12 @@ internal sealed class StreamCreation(
                 : throw new SqlFailedException(InStatement(e.Message, create.Query.Text, attempt.Order.Question.Text));
         }
 
-        var (source, query, sink) = prepared;
         await attempt.WaitForPermitAsync(isIdempotent: true, stop);
         await catalog.ThrowIfClashAsync(create, stop);
         var letters = create.DeadLetters is null ? null : SqlSinks.Typed<DeadLetter>(create.DeadLetters);
-        var plan = await RefusingAsync(pipelines.PlanAsync(create.Name, source, query, sink, letters, create.Keep, stop));
-        var warning = TableRefresh.Warning(create.Name, query, copiedAt);
-        plan = plan with { Life = attempt.Order.Id, Revision = attempt.Id, Sql = attempt.Order.Question.Text, Warning = warning };
-        var columns = string.Join(", ", source.Columns.Select(column => $"{column.Name} {column.Type}"));
-        return Outcome(await StoreAsync(plan, stop), source.IsInferred ? $" It reads the columns {columns}." : "");
+        var plan = await RefusingAsync(prepared.PlanAsync(letters));
+        plan = plan with { Life = attempt.Order.Id, Revision = attempt.Id, Sql = attempt.Order.Question.Text, Warning = prepared.Warning };
+        return Outcome(await StoreAsync(plan, stop), prepared.Note);
 
         string Outcome(StreamPlan stored, string note)
         {
@@ -81,27 +73,6 @@ internal sealed class StreamCreation(
         {
             throw new SqlFailedException(e.Message);
         }
-    }
-
-    private async Task<(SqlSource, ContinuousPlan, SqlSink?)> PrepareAsync(
-        CreateStream create, StatementAttempt attempt, CancellationToken stop)
-    {
-        var source = await sources.FixAsync(create.Source, create.Query, () => sinks.ColumnsAsync(create.Sink, stop), attempt, stop);
-        IReadOnlyList<ResultColumn> columns = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
-        var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(columns), stop);
-        attempt.Warnings.AddRange(plan.Warnings);
-        if (create.Keep is not null && !plan.IsAppendOnly)
-            throw new SqlFailedException("KEEP limits appended rows and closed windows, but the rows of this result change. Remove KEEP.");
-
-        if (create is { Keep.Ticks: 0, Sink: null, DeadLetters: null } && plan.Final is null)
-            throw new SqlFailedException("With KEEP NOTHING and no sink, the stream would discard every row. Add INTO, or remove KEEP.");
-
-        var sink = create.Sink is null ? null : SinkCheck.Fit(create.Sink, plan, attempt.Warnings);
-        var letters = create.DeadLetters is null ? null : create.DeadLetters with { Columns = LetterColumns };
-        foreach (var target in new[] { sink, letters }.OfType<SqlSink>())
-            await sinks.RunAsync(target, source, attempt, stop);
-
-        return (source, plan, sink);
     }
 
     /// <summary>Creates the stream unless its name is taken, and returns the plan that has the name.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Shared;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Sql;
 using Cluster.Streams;
 
@@ -10,9 +11,12 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 /// <summary>A parsed statement about a stream.</summary>
 internal abstract record StreamOrder(string Name);
 
-/// <summary>The query is the statement with spaces in place of its head and of the source's arguments.</summary>
-internal sealed record CreateStream(string Name, bool MayExist, SqlSource Source, SqlQuestion Query) : StreamOrder(Name)
+/// <summary>The query is the statement with spaces in place of its head, and each source's index as its arguments.</summary>
+internal sealed record CreateStream(string Name, bool MayExist, SqlSource[] Sources, SqlQuestion Query) : StreamOrder(Name)
 {
+    /// <summary>For MIRROR, the table of each source. There is no query then.</summary>
+    public SqlSink[] Copies { get; init; } = [];
+
     public SqlSink? Sink { get; init; }
 
     public SqlSink? DeadLetters { get; init; }
@@ -34,6 +38,7 @@ internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 internal static class StreamParser
 {
     private const int MaxNameLength = 64;
+    private const int MaxSources = 32;
     private const int MaxUnits = 100_000;
 
     /// <exception cref="SqlFailedException">The statement is malformed.</exception>
@@ -89,26 +94,46 @@ internal static class StreamParser
         var sink = reader.Take("INTO") ? WithKeysAndChanges(reader, Sink(reader, question.Folder)) : null;
         var letters = reader.Take("DEAD", "LETTERS", "INTO") ? Sink(reader, question.Folder) : null;
         TimeSpan? keep = reader.Take("KEEP") ? Duration(reader) : null;
+        if (sink is null && keep is null && reader.Take("MIRROR"))
+            return Mirror(reader, new(name, mayExist, [], question) { DeadLetters = letters });
+
         if (!reader.Take("AS"))
             throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP or AS, in this order");
 
-        var (source, query) = Query(reader, question);
-        return new CreateStream(name, mayExist, source, query) { Sink = sink, DeadLetters = letters, Keep = keep };
+        var (sources, query) = Query(reader, question);
+        return new CreateStream(name, mayExist, sources, query) { Sink = sink, DeadLetters = letters, Keep = keep };
     }
 
-    private static (SqlSource Source, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)
+    private static CreateStream Mirror(StatementReader reader, CreateStream create)
+    {
+        do
+        {
+            var source = reader.Sees("follow_postgres", "(") ? FollowCall.Parse(reader, "") : throw reader.Expected("follow_postgres(...)");
+            var copy = new SqlSink(SqlSinkKind.KeyedTable, reader.Take("AS") ? reader.TableName() : source.Name.Split('.')[^1].Trim('"'));
+            create = create with { Sources = [.. create.Sources, source], Copies = [.. create.Copies, copy] };
+        }
+        while (reader.Take(","));
+
+        return create;
+    }
+
+    private static (SqlSource[] Sources, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)
     {
         var text = question.Text.ToCharArray();
         text.AsSpan(..reader.Next.Start).Fill(' ');
-        SqlSource? source = null;
+        var sources = new List<SqlSource>();
         while (!reader.IsAtEnd)
         {
             if (FollowCall.IsNext(reader))
             {
                 var arguments = reader.Peek(1).End;
-                source = source is null ? FollowCall.Parse(reader, question.Folder) : throw reader.Error(
-                    "A stream follows one source, once. Join it with tables and files, or let several streams write to one table.");
-                text.AsSpan(arguments..reader.Peek(-1).Start).Fill(' ');
+                sources.Add(sources.Count < MaxSources
+                    ? FollowCall.Parse(reader, question.Folder)
+                    : throw reader.Error($"A query can follow up to {MaxSources} sources. Divide it into several streams."));
+                var room = text.AsSpan(arguments..reader.Peek(-1).Start);
+                room.Fill(' ');
+                if (!(sources.Count - 1).TryFormat(room, out _, provider: CultureInfo.InvariantCulture) && room.Length > 0)
+                    throw reader.Error("Put this name in single quotes.");
             }
             else if (OtherDialect(reader) is { } remedy)
             {
@@ -121,17 +146,16 @@ internal static class StreamParser
             }
         }
 
-        return source is null
+        return sources.Count == 0
             ? throw new SqlFailedException(
-                "The query follows no source. Read one with follow('/data/*.jsonl'), follow_kafka, follow_pushed or follow_table.")
-            : (source, reader.Query(new string(text.AsSpan(..reader.Peek(-1).End))));
+                $"The query follows no source. Read one with follow('/data/*.jsonl'), or {string.Join(", ", FollowCall.Functions[1..])}.")
+            : ([.. sources], reader.Query(new string(text.AsSpan(..reader.Peek(-1).End))));
     }
 
     /// <summary>The remedy if syntax of another stream processor comes next; otherwise null.</summary>
     private static string? OtherDialect(StatementReader reader) =>
-        reader.Sees("session", "(") && (reader.Peek(2).Is("TABLE") || reader.Peek(3).Is("("))
-            ? "SQL streams have no session windows. Use tumble or hop, or write the stream in C#."
-        : reader.Sees(",", "DESCRIPTOR", "(") ? $"Windows take neither TABLE nor DESCRIPTOR. {TimeWindows.Usage}"
+        reader.Sees(",", "DESCRIPTOR", "(") ? $"Windows take neither TABLE nor DESCRIPTOR. {EventTimeBinder.Usage}"
+        : reader.Sees("FOR", "SYSTEM_TIME") ? "Join the version of an event's time with ASOF JOIN ... ON key = key AND time >= time."
         : reader.Sees("EMIT", "CHANGES", "") ? "Remove EMIT CHANGES. A stream always keeps its view up to date."
         : reader.Sees("INTO") && !reader.Peek(-1).Is(".") && !reader.Peek(-1).Is("AS")
             ? "Name the sink before the query: CREATE STREAM name INTO sink AS SELECT ..."
@@ -165,9 +189,10 @@ internal static class StreamParser
     {
         string[] keys = reader.Take("KEY") ? [.. reader.Names()] : [];
         var change = reader.Take("CHANGES", "AS") ? reader.Name() : null;
-        return (sink.Kind, keys.Length, change) is (_, 0, _) or (SqlSinkKind.Kafka, 1, _) or (SqlSinkKind.Postgres, _, null)
-            ? sink with { Keys = keys, ChangeColumn = change }
-            : throw reader.Error("KEY names one column for Kafka, or the columns of a unique index for PostgreSQL without CHANGES AS.");
+        return (sink.Kind, keys.Length, change)
+            is (_, 0, _) or (SqlSinkKind.Kafka, 1, _) or (SqlSinkKind.Postgres or SqlSinkKind.Table, _, null)
+            ? sink with { Kind = sink.IsTable && keys.Length > 0 ? SqlSinkKind.KeyedTable : sink.Kind, Keys = keys, ChangeColumn = change }
+            : throw reader.Error("KEY names one column for Kafka, or identifies the rows of a table or of PostgreSQL without CHANGES AS.");
     }
 
     private static TimeSpan Duration(StatementReader reader)

@@ -46,13 +46,14 @@ internal sealed class StreamStatements(
             late = stream.Late,
             set_aside = stream.SetAside,
             problem = stream.Problem,
+            progress = stream.Progress,
             warnings = stream.Warnings.Count == 0 ? null : string.Join(' ', stream.Warnings),
             statement = stream.Query,
         }));
         return $"""
             SELECT unnest({rows}::JSON::STRUCT(
                 name VARCHAR, state VARCHAR, events BIGINT, late BIGINT, set_aside BIGINT, problem VARCHAR, warnings VARCHAR,
-                statement VARCHAR)[], recursive := true)
+                statement VARCHAR, progress VARCHAR)[], recursive := true)
             """;
     }
 

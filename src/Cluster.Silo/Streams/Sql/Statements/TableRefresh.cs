@@ -15,14 +15,21 @@ internal sealed class TableRefresh(
     StreamPlanner planner, SqlPipelines pipelines, StreamServices services, StreamFinder finder, IGrainFactory grains)
 {
     /// <summary>The warning that a stream does not follow the tables that it joins, or null if it joins none.</summary>
-    public static string? Warning(string stream, ContinuousPlan query, DateTimeOffset copiedAt) => query.Tables.Count == 0 ? null
-        : string.Create(CultureInfo.InvariantCulture, $"The stream joins a copy of {Origins(query)} from {copiedAt:u}. ")
-            + $"It sees later changes only after ALTER STREAM {stream} REFRESH.";
+    public static string? Warning(string stream, ContinuousPlan query, DateTimeOffset copiedAt) =>
+        Warning(query.Tables, copiedAt, $"after ALTER STREAM {stream} REFRESH");
+
+    public static string? Warning(IReadOnlyList<JoinedTable> tables, DateTimeOffset copiedAt, string when = "if you create it again") =>
+        tables.Count == 0 ? null : string.Create(
+            CultureInfo.InvariantCulture,
+            $"The stream joins a copy of {Origins(tables)} from {copiedAt:u}. It sees later changes only {when}.");
 
     public async Task<string> RunAsync(StreamPlan stream, StatementAttempt attempt, CancellationToken stop)
     {
         var code = stream.Sql is null ? null : await services.CodeOfAsync(stream);
-        if (code?.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })
+        if (code is { HasTables: true } && stream.Documents is [_, ..])
+            throw new SqlFailedException($"The stream {stream.Name} keeps joined rows, which would not fit new copies. Create it again.");
+
+        if (code is not { HasTables: false } || code.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })
             throw new SqlFailedException($"The stream {stream.Name} joins no copy of a table or file, so there is nothing to refresh.");
 
         var copiedAt = services.Time.GetUtcNow();
@@ -43,11 +50,15 @@ internal sealed class TableRefresh(
             Documents = [.. fresh.Documents!, .. settings.Tables],
         };
         if (await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream.Name).ReviseAsync(stream.Revision, next, stop), stop))
-            return $"The stream {stream.Name} now joins the current rows of {Origins(query)}. Events that it has joined stay as they are.";
+        {
+            return $"The stream {stream.Name} now joins the current rows of {Origins(query.Tables)}. "
+                + "Events that it has joined stay as they are.";
+        }
 
         await pipelines.DiscardAsync(fresh);
         throw new SqlFailedException($"Another statement refreshed or dropped the stream {stream.Name} at the same time. Try again.");
     }
 
-    private static string Origins(ContinuousPlan query) => string.Join(", ", query.Tables.SelectMany(table => table.Origins).Distinct());
+    private static string Origins(IEnumerable<JoinedTable> tables) =>
+        string.Join(", ", tables.SelectMany(table => table.Origins).Distinct());
 }

@@ -1,0 +1,93 @@
+using Cluster.Formats;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Sql;
+using Cluster.Silo.Tables;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Silo.Streams.Outputs;
+
+/// <summary>
+/// Replaces rows of tables by key. The old rows are deleted and the new ones appended in one commit, so rows that change often gather in
+/// small files.
+/// </summary>
+internal sealed class KeyedTables(
+    ChangeStatements changes, TableStatements statements, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
+    ILogger<TableUpkeep> logger)
+{
+    /// <summary>Each epoch may rewrite files, so a week of them would fill any store.</summary>
+    private const string FileRetention = "interval 10 minutes";
+
+    public static string ApplicationOf(StreamOutput output) => $"cluster-stream-{output}-{output.Life:N}";
+
+    /// <summary>The condition that the row <c>t</c> has the key that the row <c>s</c> has as text, from some column on.</summary>
+    public static string Match(IEnumerable<TableColumn> keys, int first = 0) => string.Join(" AND ", keys.Select(
+        (key, i) => $"t.{SqlText.Identifier(key.Name)} IS NOT DISTINCT FROM s.c{first + i}::{key.SqlType}"));
+
+    public TableUpkeep NewUpkeep() => new(maintenance, time, logger, statements.MergerFor(StatementAttempt.OfSilo()));
+
+    /// <summary>Creates a table, unless it exists.</summary>
+    public async Task CreateAsync(string name, TableSchema schema, CancellationToken cancellationToken)
+    {
+        if (await writes.BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken) is { Schema: null } write)
+            await writes.CommitAsync(write with { FileRetention = FileRetention }, schema, [], cancellationToken);
+    }
+
+    /// <exception cref="TableException">The table is missing.</exception>
+    public async Task<TableWrite> FindAsync(string name, CancellationToken cancellationToken) =>
+        await writes.BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken) is { Schema: not null } write
+            ? write
+            : throw new TableException($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
+
+    /// <inheritdoc cref="ChangeStatements.PublishAsync"/>
+    public Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken) =>
+        Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
+
+    /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>.</summary>
+    public Task DeleteAsync(ChangeRun run, TableColumn[] columns, IReadOnlyCollection<byte[]> keys, CancellationToken cancellationToken)
+    {
+        // The range lets the statement skip files by their statistics.
+        var numbers = TableTypes.IsInteger(columns[0].Type) ? keys.Select(key => TextValues.TimeOf(key)).ToList() : [];
+        var range = numbers.Count == 0 || numbers.Contains(long.MaxValue)
+            ? ""
+            : FormattableString.Invariant($" AND t.{SqlText.Identifier(columns[0].Name)} BETWEEN {numbers.Min()} AND {numbers.Max()}");
+        return RunAsync(
+            run, run.Target.Files.Count == 0 ? [] : keys, columns.Length,
+            rows => $"DELETE FROM {SqlText.Identifier(run.Target.TableName)} t USING {rows} WHERE {Match(columns)}{range}",
+            cancellationToken);
+    }
+
+    /// <summary>
+    /// Runs a statement over some rows, if there are any. It reads them as the strings <c>s.c0</c>, <c>s.c1</c> and so on.
+    /// </summary>
+    public async Task RunAsync(
+        ChangeRun run, IReadOnlyCollection<byte[]> rows, int columns, Func<string, string> statement, CancellationToken cancellationToken)
+    {
+        if (rows.Count == 0)
+            return;
+
+        using var file = new TextParquet(columns, rows.Count);
+        foreach (var (number, row) in rows.Index())
+            file.AddValues(0, number, row);
+
+        // With the name of a data file, a vacuum deletes it after a crash.
+        var table = run.Target.Table;
+        var key = table.Log.Root + TablePartitions.NewPath(new([], []), new Dictionary<string, string?>());
+        await table.Store.PutAsync(key, file.Complete(), cancellationToken);
+        try
+        {
+            var path = SqlText.Quoted(SqlText.WithoutWildcards(table.Store.PathOf(key)));
+            await RunAsync(run, statement($"read_parquet({path}, hive_partitioning = false) s"), cancellationToken);
+        }
+        finally
+        {
+            await table.Store.DeleteAsync(key, CancellationToken.None);
+        }
+    }
+
+    public Task RunAsync(ChangeRun run, string statement, CancellationToken cancellationToken) =>
+        changes.PrepareAsync(
+            (RowChange)StatementParser.Parse(run.Attempt.Order.Question with { Text = statement }), run, cancellationToken);
+}

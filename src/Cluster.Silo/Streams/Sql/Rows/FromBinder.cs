@@ -1,0 +1,171 @@
+using System.Text.Json.Nodes;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Splitting;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Streams.Sql.Rows;
+
+/// <summary>Turns FROM, WHERE and UNION into relations.</summary>
+internal sealed class FromBinder(PlanningSession session, StreamTree tree)
+{
+    private readonly Expressions _expressions = new(session, tree);
+
+    /// <summary>Returns a query's relation, and its columns in order.</summary>
+    public async Task<(Relation Rows, string[] Columns)> BindAsync(JsonObject query)
+    {
+        if (!tree.HasSource(query) && await _expressions.ConstantAsync(query) is var constant)
+            return (constant, constant.Names);
+
+        var columns = await _expressions.DescribeAsync(query);
+        if (query.Type() == "SET_OPERATION_NODE")
+            return await new SelectBinder(_expressions, query, await UnionAsync(query, columns)).BindAsync(columns);
+
+        var scope = await TableAsync(query["from_table"]!.AsObject());
+        return tree.WindowCalls.TryGetValue(query, out var call)
+            ? await new EventTimeBinder(session, _expressions, call, scope).BindAsync(query["from_table"]!.AsObject())
+            : await new SelectBinder(_expressions, query, scope).BindAsync(columns, () => WhereAsync(query["where_clause"], scope));
+    }
+
+    private static Scope Named(Relation rows, JsonObject table, IEnumerable<ResultColumn> names, IEnumerable<string> columns) =>
+        new(rows, [.. names.Zip(columns, (name, column) => new ScopeColumn(PartitionedTable.AliasOf(table), name.Name, column))]);
+
+    private async Task<Scope> TableAsync(JsonObject table)
+    {
+        if (table.Type() == "JOIN")
+            return await JoinAsync(table);
+
+        if (table.Type() == "EMPTY")
+            return new(new ConstantRows("SELECT 1", [_expressions.NewColumn()]), []);
+
+        var all = QueryTree.SelectAll(table.DeepClone());
+        var names = await _expressions.DescribeAsync(all);
+        if (tree.SourceOf(table) is { } source)
+        {
+            var scan = new Scan(source, source.Source.Columns.ToDictionary(_ => _expressions.NewColumn(), column => column.Name));
+            return Named(scan, table, names, scan.Columns);
+        }
+
+        var (rows, columns) = await BindAsync(table.Type() == "SUBQUERY" ? table["subquery"]!["node"]!.AsObject()
+            : tree.HasSource(table) ? throw Refusal.Of("a table function or VALUES reads a source", "Put the source in FROM.")
+            : all);
+        return Named(rows, table, names, columns);
+    }
+
+    /// <summary>Binds a table function that uses the columns to its left.</summary>
+    private async Task<Scope> LateralAsync(JsonObject join, Scope left)
+    {
+        var table = join["right"]!.DeepClone().AsObject();
+        var own = QueryTree.SelectAll(join.DeepClone());
+        own["select_list"]![0]!["relation_name"] = PartitionedTable.AliasOf(table);
+        var names = await _expressions.DescribeAsync(own);
+        var call = await _expressions.TextAsync(left.Resolve(table["function"]!));
+        var rows = new ConstantRows($"SELECT * FROM {call}", [.. names.Select(_ => _expressions.NewColumn())]);
+        return Named(rows, table, names, rows.Names);
+    }
+
+    private async Task<Scope> JoinAsync(JsonObject join)
+    {
+        var (kind, isAsOf) = (join.Text("join_type")!, join.Text("ref_type") == "ASOF");
+        if (isAsOf && (kind is not ("INNER" or "LEFT") || join["condition"] is null))
+            throw Refusal.Of("it has this kind of ASOF JOIN", "Write ASOF JOIN or ASOF LEFT JOIN, with ON.");
+
+        var left = await TableAsync(join["left"]!.AsObject());
+        var right =
+            await (Expressions.HasColumns(join["right"]!["function"]) ? LateralAsync(join, left) : TableAsync(join["right"]!.AsObject()));
+        var shared = join.Text("ref_type") == "NATURAL"
+            ? left.Columns.Where(column => !column.NeedsTable && right.Find(null, column.Name) is not null).Select(column => column.Name)
+            : join["using_columns"]!.AsArray().Select(name => (string)name!);
+        var pairs = shared.Select(name => (Left: left.Find(null, name)!, Right: right.Find(null, name)!)).ToList();
+
+        List<ScopeColumn> columns = [.. left.Columns, .. right.Columns];
+        var conditions = await ConditionsAsync(Expressions.Split(join["condition"]).Select(new Scope(left.Rows, columns).Resolve)
+            .Concat(pairs.Select(
+                pair => Tree.Compare("COMPARE_EQUAL", Scope.Reference(pair.Left.Column), Scope.Reference(pair.Right.Column)))));
+        Relation rows = kind == "RIGHT" || (kind == "INNER" && !isAsOf && left.Rows.IsConstant && !right.Rows.IsConstant)
+            ? new JoinRelation(kind == "RIGHT" ? "LEFT" : kind, isAsOf, right.Rows, left.Rows, conditions)
+            : new JoinRelation(kind, isAsOf, left.Rows, right.Rows, conditions);
+        if (kind is "SEMI" or "ANTI")
+            return new(rows, left.Columns);
+
+        foreach (var (first, second) in pairs)
+        {
+            var merged = kind == "FULL" ? _expressions.NewColumn() : (kind == "RIGHT" ? second : first).Column;
+            rows = kind == "FULL" ? new Projection(rows, new() { [merged] = $"coalesce({first.Column}, {second.Column})" }) : rows;
+            var place = columns.IndexOf(first);
+            (columns[place], columns[columns.IndexOf(second)]) = (first with { NeedsTable = true }, second with { NeedsTable = true });
+            columns.Insert(place, new(null, first.Name, merged));
+        }
+
+        return new(rows, columns);
+    }
+
+    private async Task<Condition[]> ConditionsAsync(IEnumerable<JsonObject> resolved)
+    {
+        var conditions = new List<Condition>();
+        foreach (var condition in resolved)
+            conditions.Add(await _expressions.ConditionAsync(condition));
+
+        return [.. conditions];
+    }
+
+    /// <summary>Applies WHERE, in which IN and EXISTS become joins.</summary>
+    private async Task<Relation> WhereAsync(JsonNode? where, Scope scope)
+    {
+        var rows = scope.Rows;
+        foreach (var condition in Expressions.Split(where))
+        {
+            var test = condition.Type() == "OPERATOR_NOT" ? condition.Items("children").Single() : condition;
+            var query = test["subquery"]?["node"]?.AsObject();
+            if (test.Text("subquery_type") == "EXISTS" && SelectBinder.OnlyFilters(query!))
+            {
+                var inner = await TableAsync(query!["from_table"]!.AsObject());
+                var both = new Scope(rows, [.. inner.Columns, .. scope.Columns]);
+                var matches = await ConditionsAsync(Expressions.Split(query["where_clause"]).Select(both.Resolve));
+                rows = new JoinRelation(test == condition ? "SEMI" : "ANTI", false, rows, inner.Rows, matches);
+            }
+            else if (condition.Text("subquery_type") == "ANY" && tree.HasSource(query!)
+                && await BindAsync(query!) is (var values, [var value]))
+            {
+                var match = Tree.Compare(test.Text("comparison_type")!, scope.Resolve(test["child"]!), Scope.Reference(value));
+                rows = new JoinRelation("SEMI", false, rows, values, await ConditionsAsync([match]));
+            }
+            else
+            {
+                rows = rows.Where(await _expressions.ConditionAsync(scope.Resolve(condition)));
+            }
+        }
+
+        return rows;
+    }
+
+    private async Task<Scope> UnionAsync(JsonObject union, IReadOnlyList<ResultColumn> described)
+    {
+        if (union.Text("setop_type") != "UNION")
+            throw Refusal.Of($"it has {union.Text("setop_type")}", "Use SELECT DISTINCT with EXISTS or NOT EXISTS.");
+
+        string[] names = [.. described.Select(_ => _expressions.NewColumn())];
+        var finalAt = _expressions.NewColumn();
+        Relation rows = new Union(await SideAsync("left"), await SideAsync("right"), [.. names, finalAt]);
+        return new(
+            (bool)union["setop_all"]! ? rows : new Aggregation(rows, names, []),
+            [.. described.Zip(names, (column, name) => new ScopeColumn(null, column.Name, name))]);
+
+        async Task<Relation> SideAsync(string side)
+        {
+            var (input, columns) = await BindAsync(union[side]!.AsObject());
+            var (values, lags) = (new Dictionary<string, string>(), new Dictionary<string, long>());
+            foreach (var (name, column, type) in names.Zip(columns, described.Select(StepWriter.TypeOf)))
+            {
+                values[name] = $"{column}::{type}";
+                if (EventTimeBinder.IsTimestamp(type) && input.Lags.TryGetValue(column, out var lag))
+                    lags[name] = lag;
+            }
+
+            if (input.FinalAt is { } time)
+                (values[finalAt], lags[finalAt]) = ($"make_timestamp({time})", 0);
+
+            return new Projection(input, values) { NewLags = lags };
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Pipelines;
+
+namespace Cluster.Silo.Streams.Sql.Rows;
+
+/// <summary>One of the conditions that AND connects.</summary>
+internal sealed record Condition(string Sql)
+{
+    /// <summary>The two sides of a comparison.</summary>
+    public (string Left, string Right)? Sides { get; init; }
+
+    public bool IsEquality { get; init; }
+
+    /// <summary>Each says that one time column is at most some microseconds after another.</summary>
+    public (string Column, string Other, long After)[] Bounds { get; init; } = [];
+}
+
+/// <summary>A join whose kind is INNER, LEFT, FULL, SEMI or ANTI.</summary>
+internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Relation Right, Condition[] Conditions) : Relation
+{
+    public override IEnumerable<string> Columns => Kind is "SEMI" or "ANTI" ? Left.Columns : Left.Columns.Concat(Right.Columns);
+
+    public override Dictionary<string, long> Lags => field ??= IsRowWise ? Left.Lags
+        : LagsOf(Left, Right, Right.Lags).Concat(IsInner ? LagsOf(Right, Left, Left.Lags) : []).ToDictionary();
+
+    public override bool IsAppendOnly => Left.IsAppendOnly && (IsRowWise || (IsInner && Right.IsAppendOnly));
+
+    public override bool IsConstant => Left.IsConstant && Right.IsConstant;
+
+    public override bool HasAtMostOneRow => Left.HasAtMostOneRow && Right.HasAtMostOneRow && Kind != "FULL";
+
+    /// <summary>Whether each left row is joined by itself with a table that does not change.</summary>
+    public bool IsRowWise => Right.IsConstant && (Kind != "FULL" || Left.IsConstant);
+
+    public JoinSides Outer => IsInner ? JoinSides.None : Kind == "FULL" ? JoinSides.Both : JoinSides.Left;
+
+    /// <summary>
+    /// For each side, the watermark after which it can drop a row, or null. Unless the join is inner, a right row stays as long as a left
+    /// one that it matches. That row would otherwise seem to have had no match.
+    /// </summary>
+    public string?[] ExpiresAt =>
+        [TimeOf(LagsOf(Left, Right, Right.Lags)), IsAsOf ? null : TimeOf(LagsOf(Right, Left, IsInner ? Left.Lags : Lags))];
+
+    private bool IsInner => Kind == "INNER" && !IsAsOf;
+
+    /// <summary>The comparisons between the two sides, each with the left side first.</summary>
+    public IEnumerable<(string Left, string Right)> Compared(bool onlyEqualities) =>
+        from condition in Conditions
+        where condition.Sides is not null && (condition.IsEquality || !onlyEqualities)
+        let sides = condition.Sides.GetValueOrDefault()
+        from pair in new[] { sides, (Left: sides.Right, Right: sides.Left) }
+        where Left.Covers(pair.Left) && Right.Covers(pair.Right)
+        select pair;
+
+    /// <summary>Filters before the join where that gives the same rows, so that fewer are kept.</summary>
+    public override Relation Where(Condition condition) =>
+        Kind != "FULL" && Left.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left.Where(condition), Right, Conditions)
+        : !IsInner || IsRowWise ? base.Where(condition)
+        : Right.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left, Right.Where(condition), Conditions)
+        : new JoinRelation(Kind, IsAsOf, Left, Right, [.. Conditions, condition]);
+
+    /// <summary>A side's rows are reached by their own changes, and by those of the other side within the bounds.</summary>
+    private Dictionary<string, long> LagsOf(Relation side, Relation other, Dictionary<string, long> otherLags) => (
+        from bound in Kind == "FULL" ? [] : Conditions.SelectMany(condition => condition.Bounds)
+        where other.Covers(bound.Column) && otherLags.ContainsKey(bound.Column) && side.Lags.ContainsKey(bound.Other)
+        group Math.Max(side.Lags[bound.Other], otherLags[bound.Column] + bound.After) by bound.Other)
+        .ToDictionary(lags => lags.Key, lags => lags.Min());
+}

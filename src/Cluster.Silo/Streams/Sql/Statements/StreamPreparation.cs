@@ -1,0 +1,139 @@
+using System.Text.Json;
+using Cluster.Data.Pipelines;
+using Cluster.Formats;
+using Cluster.Silo.Sql.Inputs;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Streams.Sql.Rows;
+using Cluster.Silo.Streams.Sql.Sinks;
+using Cluster.Silo.Streams.Sql.Sources;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
+using Refusal = Cluster.Silo.Sql.Planning.Refusal;
+
+namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>A stream that has passed its checks.</summary>
+/// <param name="PlanAsync">Takes the sink of dead letters, stores what the stream needs, and describes it.</param>
+/// <param name="Warning">See <see cref="StreamPlan.Warning"/>.</param>
+/// <param name="Note">The end of the statement's message.</param>
+internal sealed record PreparedStream(Func<StreamSink<DeadLetter>?, Task<StreamPlan>> PlanAsync, string? Warning = null, string Note = "");
+
+/// <summary>Checks CREATE STREAM, and chooses the plan that keeps the least: a copy, partial results, or rows by key.</summary>
+internal sealed class StreamPreparation(
+    SourceColumns columns, DatabaseColumns databases, StreamPlanner planner, SinkCheck sinks, SqlPipelines pipelines, RowPipelines rows,
+    MirrorPreparation mirrors, KeyedTables tables, QueryWorkers workers, Func<QueryBinder> newBinder, TimeProvider time)
+{
+    private static readonly SqlField[] LetterColumns =
+        [new(nameof(DeadLetter.Event), "VARCHAR"), new(nameof(DeadLetter.Place), "VARCHAR"), new(nameof(DeadLetter.Error), "VARCHAR")];
+
+    public async Task<PreparedStream> RunAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
+    {
+        var sources = await FindSourcesAsync(create, attempt, stop);
+        var prepared = MirrorPreparation.CopiesOf(create, sources) is [_, ..] copies
+            ? await mirrors.RunAsync(create.Name, sources, copies, attempt, stop)
+            : await PrepareQueryAsync(create, sources, attempt, stop);
+        foreach (var source in create.DeadLetters is null ? [] : sources)
+            await sinks.RunAsync(create.DeadLetters! with { Columns = LetterColumns }, source.Source, attempt, stop);
+
+        var warnings = attempt.Warnings.Distinct().ToList();
+        attempt.Warnings.Clear();
+        attempt.Warnings.AddRange(warnings);
+        var notes = sources.Distinct().Select(source => source.Source).Where(source => source.IsInferred).Select(source =>
+            $" It reads the columns {string.Join(", ", source.Columns.Select(column => $"{column.Name} {column.Type}"))}"
+            + (sources.Count > 1 ? $" from {source.Name}." : "."));
+        return prepared with { Note = prepared.Note + string.Concat(notes) };
+    }
+
+    private async Task<List<FollowedSource>> FindSourcesAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
+    {
+        var sources = new List<FollowedSource>();
+        Func<Task<SqlField[]>>? targets = create.Sources.Length > 1 ? null : () => sinks.ColumnsAsync(create.Sink, stop);
+        foreach (var (number, given) in create.Sources.Index())
+        {
+            var found = given.Kind switch
+            {
+                SqlSourceKind.Postgres => await databases.FindAsync(number, given, attempt.Warnings, stop),
+                SqlSourceKind.View => new(number, await columns.FixViewAsync(given, stop)),
+                _ => new(number, await columns.FixAsync(given, create.Query, targets, attempt, stop)),
+            };
+            var alike = sources.FindAll(other => (other.Source.Kind, other.Source.Server) == (given.Kind, given.Server)
+                && SqlText.IsSameName(other.Source.Name, found.Source.Name));
+            var same = alike.Find(other => JsonSerializer.Serialize(other.Source) == JsonSerializer.Serialize(found.Source));
+            sources.Add(same ?? (alike.Count == 0 || given.Kind is not (SqlSourceKind.Pushed or SqlSourceKind.Postgres) ? found
+                : throw new SqlFailedException($"The query reads {given.Name} with different columns. Read it once, in WITH"
+                    + (given.Kind == SqlSourceKind.Pushed
+                        ? ", or name each input, as in follow_pushed('orders', columns = {...})."
+                        : "."))));
+        }
+
+        return sources;
+    }
+
+    private async Task<PreparedStream> PrepareQueryAsync(
+        CreateStream create, List<FollowedSource> sources, StatementAttempt attempt, CancellationToken stop)
+    {
+        var (now, session) = (time.GetUtcNow(), new PlanningSession(workers, newBinder, create.Query.Folder, stop));
+        var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only.Source, stop) : null;
+        var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
+        var keyed = merged is null
+            ? await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero)
+            : null;
+        attempt.Warnings.AddRange(merged?.Warnings ?? session.Warnings);
+        attempt.Warnings.AddRange(sources.SelectMany(source => source.ConvertedColumns.Intersect(source.UsedColumns).Select(
+            column => $"The column {column} of {source.Source.Name} is read as text, and sorts and compares as text.")));
+        if (keyed is { KeepsEvents: true })
+        {
+            attempt.Warnings.Add(
+                "The stream keeps each event in memory. To free them, use KEEP, or watermarks with windows or time bounds.");
+        }
+
+        // A plan that keeps rows checks KEY while it runs.
+        var result = keyed is null ? ResultShape.Of(merged!) : new(keyed.Columns, !keyed.Plan.Changes, !keyed.Plan.Changes, []);
+        if (create.Keep is not null && !result.IsAppendOnly && !Array.Exists(keyed!.Plan.Tables, table => table.Expiry >= RowExpiry.Forget))
+            throw new SqlFailedException("KEEP limits events, their keys and final rows, but the rows of this result change. Remove KEEP.");
+
+        if (create is { Keep.Ticks: 0, Sink: null, DeadLetters: null } && (keyed?.Plan.IsAppendOnly ?? merged!.Final is null))
+            throw new SqlFailedException("With KEEP NOTHING and no sink, the stream would discard every row. Add INTO, or remove KEEP.");
+
+        var sink = create.Sink is null ? null : SinkCheck.Fit(create.Sink, result, attempt.Warnings);
+        foreach (var source in sink is null ? [] : sources)
+            await sinks.RunAsync(sink!, source.Source, attempt, stop);
+
+        return new(PlanAsync, keyed is null ? TableRefresh.Warning(create.Name, merged!, now) : TableRefresh.Warning(keyed.Copies, now));
+
+        async Task<StreamPlan> PlanAsync(StreamSink<DeadLetter>? letters)
+        {
+            if (sink?.Kind == SqlSinkKind.KeyedTable)
+            {
+                await tables.CreateAsync(
+                    sink.Name, TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, TableFields.Of(sink.Columns)), stop);
+            }
+
+            return keyed is null
+                ? await pipelines.PlanAsync(create.Name, sources[0].Source, merged!, sink, letters, create.Keep, stop)
+                : await rows.PlanAsync(create.Name, keyed, sink, letters, create.Keep, stop);
+        }
+    }
+
+    /// <summary>Returns null if the query's partial results cannot be merged, or if KEEP has to remove their keys.</summary>
+    private async Task<ContinuousPlan?> TryPlanMergingAsync(CreateStream create, SqlSource source, CancellationToken stop)
+    {
+        try
+        {
+            IReadOnlyList<ResultColumn> given = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
+            var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(given), stop);
+            return create.Keep is null || plan.IsAppendOnly ? plan : null;
+        }
+        catch (TableException e) when (Refusal.Is(e))
+        {
+            return null;
+        }
+    }
+}
