@@ -56,6 +56,7 @@ internal sealed class CommandLine
             new RegisterCommand(),
             new SagaCommand(),
             new StreamsCommand(),
+            new MirrorCommand(),
             new TransactionCommand(),
             new VersionCommand(),
         };

@@ -172,7 +172,7 @@ internal sealed class SqlCommand : CliCommand
             context.Terminal.Error.WriteLine(line);
     }
 
-    private static void WriteWarnings(CommandContext context, IEnumerable<string> warnings)
+    public static void WriteWarnings(CommandContext context, IEnumerable<string> warnings)
     {
         foreach (var warning in warnings)
             context.Terminal.Error.WriteLine($"Warning: {CellText.OneLine(warning)}");

@@ -104,6 +104,9 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
         if (status.Problem is { } problem)
             context.WriteLine($"Problem: {KeyText.Display(problem, 2000)}");
 
+        if (status.Progress is { } progress)
+            context.WriteLine(KeyText.Display(progress, 2000));
+
         foreach (var warning in status.Warnings)
             context.WriteLine($"Warning: {KeyText.Display(warning, 2000)}");
 
