@@ -1,0 +1,125 @@
+using Cluster.TestKit;
+using Cluster.Tests.Streams.Statements;
+
+namespace Cluster.Tests.Streams.Rows;
+
+/// <summary>Compares queries over <c>follow_postgres</c> with PostgreSQL's own answers.</summary>
+[Collection(nameof(StreamSilos))]
+public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
+{
+    [LongFact]
+    public Task RandomQueries_UnderRandomTransactions_EqualPostgresAtACommit() => CheckSeedAsync(1);
+
+    [LongestFact]
+    public async Task ManyRandomQueries_UnderRandomTransactions_EqualPostgresAtACommit()
+    {
+        for (var seed = 2; seed < 12; seed++)
+            await CheckSeedAsync(seed);
+    }
+
+    [LongFact]
+    public async Task JoinedSum_InAKeyedTable_FollowsMovesDeletesAndANewSnapshot()
+    {
+        const string Expected = "SELECT concat(city, ' ', sum(amount)) FROM orders JOIN customers c ON c.id = customer_id GROUP BY city";
+        const string Table = "SELECT concat(city, ' ', total) FROM revenue_by_city";
+        await ExecuteAsync("""
+            CREATE TABLE customers (id bigint PRIMARY KEY, city text);
+            CREATE TABLE orders (id int PRIMARY KEY, customer_id int, amount numeric(9, 2));
+            INSERT INTO customers VALUES (1, 'Cork'), (2, NULL), (3, ''), (4, 'Oslo');
+            INSERT INTO orders SELECT i, i % 5, i * 1.01 FROM generate_series(1, 99) i
+            """);
+        await Sql.RunAsync($"""
+            CREATE STREAM {Name} INTO TABLE revenue_by_city KEY (city) AS SELECT city, sum(amount) AS total
+            FROM follow_postgres('shop', 'orders') o JOIN follow_postgres('shop', 'customers') c ON c.id = o.customer_id GROUP BY city
+            """);
+        await EqualsPostgresAsync(Expected, Table);
+        var slot = Assert.Single(await QueryAsync("SELECT slot_name FROM pg_replication_slots"));
+        await ExecuteAsync("UPDATE customers SET city = 'Oslo' WHERE id = 1; DELETE FROM orders WHERE id < 20");
+        await EqualsPostgresAsync(Expected, Table);
+
+        await ExecuteAsync($"ALTER PUBLICATION {slot} DROP TABLE customers; DELETE FROM customers WHERE id = 2");
+        await SkipAsync("publication");
+        await EqualsPostgresAsync(Expected, Table);
+    }
+
+    [LongFact]
+    public async Task Row_ThatTheQueryFailsOn_HoldsTheWholeResultUntilItIsCorrected()
+    {
+        await ExecuteAsync("CREATE TABLE codes (id int PRIMARY KEY, code text); INSERT INTO codes VALUES (0, '1')");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(code::INT) AS total FROM follow_postgres('shop', 'codes')");
+        await Sql.BecomesAsync($"FROM {Name}", "1");
+        await ExecuteAsync("INSERT INTO codes SELECT i, '1' FROM generate_series(1, 20) i UNION ALL SELECT 21, 'five'");
+        await Sql.ReportsAsync("'five'");
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+        await Sql.ReportsAsync("'five'");
+        Assert.Equal("1", await Sql.TextAsync($"FROM {Name}"));
+
+        await ExecuteAsync("UPDATE codes SET code = '5' WHERE id = 21");
+        await Sql.BecomesAsync($"FROM {Name}", "26");
+    }
+
+    [LongFact]
+    public async Task Transaction_ThatABadRowSplits_IsNeverShownInPart()
+    {
+        await ExecuteAsync("CREATE TABLE shares (id int PRIMARY KEY, part numeric); INSERT INTO shares VALUES (1, 1), (2, 'NaN'), (3, 1)");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(part)::INT AS total FROM follow_postgres('shop', 'shares')");
+        await StatusAsync(status => status is { HeldAt: not null, Progress: not null, Events: 2 });
+        Assert.Equal("", await Sql.TextAsync($"FROM {Name}"));
+        await ExecuteAsync("UPDATE shares SET part = 2");
+        await Sql.BecomesAsync($"FROM {Name}", "6");
+
+        await ExecuteAsync("INSERT INTO shares VALUES (4, 10), (5, 1 / 3.0), (6, 100)");
+        await StatusAsync(status => status is { HeldAt: not null, Progress: not null });
+        Assert.Equal("6", await Sql.TextAsync($"FROM {Name}"));
+        await SkipAsync("cannot hold 0.3333");
+        await Sql.BecomesAsync($"FROM {Name}", "116");
+    }
+
+    [LongFact]
+    public async Task Key_ThatTwoRowsShare_IsReported()
+    {
+        await ExecuteAsync("CREATE TABLE pets (id int PRIMARY KEY, kind text); INSERT INTO pets VALUES (1, 'cat'), (2, 'cat')");
+        await Sql.RunAsync($"CREATE STREAM {Name} INTO TABLE kinds_of_pets KEY (kind) AS FROM follow_postgres('shop', 'pets')");
+        await Sql.ReportsAsync("Two rows of the result have the same KEY");
+    }
+
+    [LongFact]
+    public async Task Table_WhoseChangesDoNotIdentifyRows_IsRefusedBeforeItIsPublished()
+    {
+        await ExecuteAsync("""
+            CREATE TABLE keyless (id int); CREATE TABLE deferred (id int PRIMARY KEY DEFERRABLE);
+            CREATE TABLE nameless (id int PRIMARY KEY); ALTER TABLE nameless REPLICA IDENTITY NOTHING
+            """);
+        (string, string)[] refused =
+            [("keyless", "no primary key"), ("deferred", "DEFERRABLE"), ("nameless", "IDENTITY DEFAULT"), ("absent", "no table")];
+        foreach (var (table, reason) in refused)
+            await Sql.RefusesAsync($"CREATE STREAM {Name} AS FROM follow_postgres('shop', '{table}')", reason);
+    }
+
+    private async Task CheckSeedAsync(int seed)
+    {
+        var shop = new ChangingShop(As("postgres"), seed, queries: 6);
+        await shop.CreateAsync();
+        await Sql.RunAsync($"CREATE STREAM {Name} AS {shop.StreamQuery}");
+        for (var round = 0; round < 6; round++)
+        {
+            for (var i = 0; i < 2 * round; i++)
+            {
+                await shop.ChangeAsync();
+                await VersionAsync();
+            }
+
+            await Sql.RunAsync($"ALTER STREAM {Name} START");
+            await Eventually.GivesAsync(async () => (await VersionAsync(), await StatusAsync(_ => true)), now => now.Item1 == shop.Version);
+            if (round == 2)
+                await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        }
+
+        await Sql.RunAsync($"DROP STREAM {Name}");
+
+        async Task<string?> VersionAsync() => shop.Check((await Silos.Streams.ReadViewAsync<Result>(Name, Token)).Select(row => row.Line));
+    }
+
+    private sealed record Result(string Line);
+}
