@@ -23,8 +23,9 @@ internal static class StreamsBenchmarkCommand
         };
         var events = new Option<int>("--events") { Description = "Events of a run, in millions.", DefaultValueFactory = _ => 100 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
-        var only = new Option<string?>("--only") { Description = "One measurement. Expiry (ten minutes) and SQL run only if named." }
-            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry", "sql", "sql-epochs");
+        var only =
+            new Option<string?>("--only") { Description = "One measurement. Expiry (ten minutes), SQL and mirror run only if named." }
+            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry", "sql", "sql-epochs", "mirror");
         var alone = new Option<bool>("--alone") { Description = "Measure SQL without Spark." };
         var command = new Command(
             "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill, SQL beside Spark.")
@@ -35,6 +36,9 @@ internal static class StreamsBenchmarkCommand
         {
             switch (arguments.GetValue(only))
             {
+                case "mirror":
+                    await Mirror.RunAsync(arguments.GetValue(runs), cancellationToken);
+                    return;
                 case "sql":
                     await ContinuousSql.CompareAsync(arguments.GetValue(alone), arguments.GetValue(runs), cancellationToken);
                     return;

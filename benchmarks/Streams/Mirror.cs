@@ -1,0 +1,153 @@
+using System.Diagnostics;
+using Cluster.Benchmarks.Measuring;
+using Cluster.Silo.Data.Messages;
+using Cluster.Sql;
+using Cluster.TestKit.Silos;
+using Npgsql;
+
+namespace Cluster.Benchmarks.Streams;
+
+/// <summary>Streams over PostgreSQL on one silo: a copy beside logical replication, and a joined sum under a steady load.</summary>
+internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, CancellationToken cancellationToken)
+{
+    private const string Orders = "CREATE TABLE orders (id bigint PRIMARY KEY, customer_id int, amount numeric(9, 2), note text)";
+    private const string Digest = "SELECT concat(count(*), ' ', sum(amount * (id % 1000))) FROM orders";
+
+    public static async Task RunAsync(int runs, CancellationToken cancellationToken)
+    {
+        await using var source = await StartAsync("wal_level=logical");
+        await using var target = await StartAsync("wal_retrieve_retry_interval=20ms");
+        var connection = $"{source.ConnectionString};Database=postgres;Command Timeout=0";
+        await using var shop = NpgsqlDataSource.Create(connection);
+        await using var replica = NpgsqlDataSource.Create($"{target.ConnectionString};Database=postgres");
+        await using var silos = await SiloProcesses.StartAsync(
+            NodeAssembly.Path, 1, cancellationToken, new Dictionary<string, string> { ["ConnectionStrings__shop"] = connection });
+        var benchmark = new Mirror(shop, await silos.ConnectAsync(cancellationToken), cancellationToken);
+        await benchmark.CompareAsync(replica, new(connection), runs);
+        foreach (var rows in new[] { 100_000, 1_000_000 })
+            await benchmark.MeasureViewAsync(rows, seconds: 15 * runs, silos.Silos[0].Id);
+
+        static async Task<PostgresServer> StartAsync(string setting) =>
+            await PostgresServer.TryStartAsync(setting, "shared_buffers=512MB", "max_wal_size=4GB")
+                ?? throw new InvalidOperationException(PostgresServer.WhyNot);
+    }
+
+    /// <summary>Each contender catches up with the same backlog, while the other is stopped.</summary>
+    private async Task CompareAsync(NpgsqlDataSource replica, NpgsqlConnectionStringBuilder source, int runs)
+    {
+        const int Rows = 1_000_000, Transactions = 50_000, Changes = 10 * Transactions;
+        await LoadAsync(Rows);
+        await QueryAsync(shop, "CREATE PUBLICATION peer FOR TABLE orders");
+        await QueryAsync(replica, Orders);
+        await QueryAsync(replica, "CREATE SUBSCRIPTION peer CONNECTION "
+            + $"'host={source.Host} port={source.Port} user={source.Username} dbname=postgres password={source.Password}' "
+            + "PUBLICATION peer");
+        await ExecuteAsync("CREATE STREAM copies MIRROR follow_postgres('shop', 'orders')");
+        var (theirs, ours, last) = (new List<double>(), new List<double>(), Rows);
+
+        // The first round takes the snapshots, and the second warms up.
+        for (var run = 0; run < runs + 2; run++)
+        {
+            await QueryAsync(shop, $"""
+                DO $$ BEGIN FOR i IN {last}..{last + (run == 0 ? 0 : Transactions - 1)} LOOP
+                    SET LOCAL synchronous_commit = off;
+                    UPDATE orders SET amount = amount + 1
+                    WHERE id = ANY (ARRAY(SELECT (i * 7919::bigint + j * 199999) % {Rows} FROM generate_series(1, 5) j));
+                    INSERT INTO orders SELECT 4 * i + j, j, 1, md5(i::text) FROM generate_series(0, 3) j;
+                    DELETE FROM orders WHERE id = 4 * (i - 1);
+                    COMMIT;
+                END LOOP; END $$
+                """);
+            last += run == 0 ? 1 : Transactions;
+            theirs.Add(await CatchUpAsync(
+                sql => QueryAsync(replica, sql), sql => QueryAsync(replica, $"ALTER SUBSCRIPTION peer {sql}"), "ENABLE", "DISABLE"));
+            ours.Add(await CatchUpAsync(
+                async sql => (await cluster.Sql.QueryAsync<string>(SqlQuery.FromText(sql), cancellationToken))[0],
+                sql => ExecuteAsync($"ALTER STREAM copies {sql}"), "START", "STOP"));
+        }
+
+        Console.WriteLine($"A copy of {Rows:N0} rows, {runs} alternating runs of {Changes:N0} changes: "
+            + $"logical replication {Describe(theirs[2..])}, Cluster {Describe(ours[2..])}");
+        await QueryAsync(replica, "DROP SUBSCRIPTION peer");
+        await ExecuteAsync("DROP STREAM copies");
+
+        static string Describe(List<double> seconds) =>
+            $"{Changes / Statistics.Median(seconds):N0} changes/s ({seconds.Min():F1} to {seconds.Max():F1} s)";
+
+        async Task<double> CatchUpAsync(Func<string, Task<string>> query, Func<string, Task> alter, string start, string stop)
+        {
+            var (expected, began) = (await QueryAsync(shop, Digest), Stopwatch.GetTimestamp());
+            await alter(start);
+            while (await query($"SELECT concat(count(*)) FROM orders WHERE id = {(4 * last) - 1}") == "0")
+                await Task.Delay(100, cancellationToken);
+
+            var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            await alter(stop);
+            return await query(Digest) == expected ? seconds : throw new InvalidOperationException("A copy differs from its source.");
+        }
+    }
+
+    /// <summary>A hundred transactions a second each add 1 to ten orders, so the view's total shows how many it has.</summary>
+    private async Task MeasureViewAsync(int rows, int seconds, int silo)
+    {
+        await LoadAsync(rows);
+        PeakMemory.Begin();
+        var began = Stopwatch.GetTimestamp();
+        await using var stream = await ContinuousSql.CreateAsync(cluster, """
+            AS SELECT city, sum(amount)::BIGINT AS total
+            FROM follow_postgres('shop', 'orders') o JOIN follow_postgres('shop', 'customers') c ON c.id = o.customer_id GROUP BY city
+            """, cancellationToken);
+        var loaded = await stream.WaitAsync(status => status is { Progress: null, Events: > 0 });
+        var snapshot = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        await stream.WaitAsync(status => status.Epoch > loaded.Epoch + 1);
+
+        var (commits, delays, epochs) = (new long[100 * seconds], new List<double>(), new Dictionary<long, double>());
+        var writing = WriteAsync();
+        for (; delays.Count < commits.Length && !writing.IsFaulted; await Task.Delay(25, cancellationToken))
+        {
+            var shown = (await cluster.Streams.ReadViewAsync<City>("counts", cancellationToken)).Sum(city => city.Total) / 10;
+            while (delays.Count < shown)
+                delays.Add(Stopwatch.GetElapsedTime(commits[delays.Count]).TotalSeconds);
+
+            var status = await stream.WaitAsync(_ => true);
+            epochs[status.Epoch] = status.EpochTime.TotalSeconds;
+        }
+
+        await writing;
+        delays.Sort();
+        Console.WriteLine($"A joined sum over {rows:N0} orders, "
+            + $"{10 * (commits.Length - 1) / Stopwatch.GetElapsedTime(commits[0], commits[^1]).TotalSeconds:N0} changes/s for {seconds} s: "
+            + $"snapshot {snapshot:F1} s, commit to view p50 {Statistics.Median(delays):F2} s, p99 {delays[delays.Count * 99 / 100]:F2} s, "
+            + $"epoch {Statistics.Median(epochs.Values):F3} s (mean {epochs.Values.Average():F3}), "
+            + $"peak {PeakMemory.Total([silo]) / 1e6:F0} MB");
+
+        async Task WriteAsync()
+        {
+            for (var (i, start) = (0, Stopwatch.GetTimestamp()); i < commits.Length; i++)
+            {
+                await Task.Delay(Math.Max(0, (10 * i) - (int)Stopwatch.GetElapsedTime(start).TotalMilliseconds), cancellationToken);
+                var first = Random.Shared.Next(rows - 10);
+                commits[i] = Stopwatch.GetTimestamp();
+                await QueryAsync(shop, $"UPDATE orders SET amount = amount + 1 WHERE id BETWEEN {first} AND {first + 9}");
+            }
+        }
+    }
+
+    private Task<string> LoadAsync(int rows) => QueryAsync(shop, $"""
+        DROP TABLE IF EXISTS orders, customers; {Orders}; CREATE TABLE customers (id int PRIMARY KEY, city text);
+        INSERT INTO customers SELECT i, 'city ' || i % 100 FROM generate_series(0, {(rows / 10) - 1}) i;
+        INSERT INTO orders SELECT i, i % {rows / 10}, 0, md5(i::text) FROM generate_series(0, {rows - 1}) i;
+        ANALYZE
+        """);
+
+    private Task<SqlStatementResult> ExecuteAsync(string statement) =>
+        cluster.Sql.ExecuteAsync(SqlQuery.FromText(statement), cancellationToken);
+
+    private async Task<string> QueryAsync(NpgsqlDataSource database, string sql)
+    {
+        await using var command = database.CreateCommand(sql);
+        return $"{await command.ExecuteScalarAsync(cancellationToken)}";
+    }
+
+    private sealed record City(long Total);
+}
