@@ -15,6 +15,12 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
         CannotTravelException.ThrowIfDerived(value);
         var all = value as IReadOnlyCollection<T> ?? value.ToArray();
         to.WriteCount(all.Count + 1);
+        if (items is IntegerCodec<byte> && value is byte[] bytes)
+        {
+            to.Write(bytes);
+            return;
+        }
+
         foreach (var item in all)
             items.Write(to, item);
     }
@@ -24,6 +30,9 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
         var count = from.ReadCount();
         if (count == 0)
             return null;
+
+        if (items is IntegerCodec<byte>)
+            return make((T[])(object)from.Read(count - 1).ToArray());
 
         var all = new List<T>();
         while (all.Count < count - 1)
