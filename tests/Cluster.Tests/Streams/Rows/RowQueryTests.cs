@@ -117,6 +117,8 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             ("SELECT o.id FROM follow() o JOIN other() p ON o.id < p.id", "no equality"),
             ("FROM follow() WHERE id NOT IN (SELECT id FROM other())", "NOT EXISTS"),
             ("SELECT n FROM follow() o, LATERAL (SELECT id AS n FROM other() WHERE user = o.user ORDER BY id LIMIT 2)", "QUALIFY"),
+            ("SELECT id + 1 AS id, median(price) FROM follow() GROUP BY id + 1 HAVING id + 1 > 2", "another alias"),
+            ("FROM follow() WHERE EXISTS (SELECT n AS items FROM (SELECT id AS n FROM other()) WHERE n = id AND items = 1)", "items"),
             ("FROM follow() EXCEPT FROM other()", "EXCEPT"),
             ("SELECT median(id) FROM follow() GROUP BY ROLLUP (shop)", "subtotals"),
             ("SELECT DISTINCT ON (random()) id FROM follow() ORDER BY id", "Use hash"),

@@ -120,7 +120,13 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
             if (test.Text("subquery_type") == "EXISTS" && SelectBinder.OnlyFilters(query!))
             {
                 var inner = await TableAsync(query!["from_table"]!.AsObject());
-                var both = new Scope(rows, [.. inner.Columns, .. scope.Columns]);
+
+                // An alias of the subquery hides an outer column.
+                var outer = scope.Columns.Select(column =>
+                    query.Items("select_list").Any(item => SqlText.IsSameName(item.Text("alias"), column.Name))
+                        ? column with { NeedsTable = true }
+                        : column);
+                var both = new Scope(rows, [.. inner.Columns, .. outer]);
                 var matches = await ConditionsAsync(Expressions.Split(query["where_clause"]).Select(both.Resolve));
                 rows = new JoinRelation(test == condition ? "SEMI" : "ANTI", false, rows, inner.Rows, matches);
             }

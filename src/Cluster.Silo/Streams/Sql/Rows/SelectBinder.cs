@@ -123,6 +123,12 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
         // The name of a column that is not grouped can only mean an alias.
         var aliases = scope.Columns.Where(column => !keys.Contains(column.Column) && scope.Aliases.ContainsKey(column.Name))
             .DistinctBy(column => column.Column).ToDictionary(column => column.Column, column => scope.Aliases[column.Name]);
+        if (having.NodesOutsideSubqueries().IntersectBy(groups.Select(Expressions.KeyOf), Expressions.KeyOf).SelectMany(Tree.Nodes)
+            .Any(node => aliases.ContainsKey(Expressions.ColumnOf(node) ?? "")))
+        {
+            throw Refusal.Of("a name in HAVING is both an alias and a column", "Choose another alias.");
+        }
+
         _values = _values.ConvertAll(value => Replace(value, computed, aliases));
         _rows = new Aggregation(input, [.. keys.Distinct()], [.. aggregates]);
         _rows = having is null ? _rows : new Filter(_rows, await expressions.TextAsync(Replace(having, computed, aliases)));
