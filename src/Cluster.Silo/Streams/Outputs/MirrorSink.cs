@@ -1,7 +1,9 @@
 using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
@@ -30,14 +32,18 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
 
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<RowChange<DatabaseRow>> items, CancellationToken cancellationToken)
     {
-        foreach (var changes in items.GroupBy(change => (change.After ?? change.Before)!.Table))
+        var changes = items.ToLookup(change => (change.After ?? change.Before)!.Table);
+        var isPartial = items is [.., { After.Table: TransactionMarks.Continues }];
+        var hasEnded = changes.Contains(TransactionMarks.Ends);
+        foreach (var (number, name) in sink.Tables.Index().Where(one => hasEnded || changes.Contains(one.Index)))
         {
-            var (write, table) = await FindAsync(sink.Tables[changes.Key], cancellationToken);
-            if (table.ProgressOf(_application) >= epoch)
+            var (write, table) = await FindAsync(name, cancellationToken);
+            if (table.ProgressOf(_application) >= epoch || !(changes.Contains(number) || StagedFiles.ExistIn(table)))
                 continue;
 
-            await PublishAsync(write.Name, table, epoch, [.. changes], cancellationToken);
-            _upkeeps[changes.Key].Start(write, await tables.ReadAsync(write.Location, null, cancellationToken));
+            await PublishAsync(write.Name, table, epoch, [.. changes[number]], isPartial, cancellationToken);
+            if (!isPartial)
+                _upkeeps[number].Start(write, await tables.ReadAsync(write.Location, null, cancellationToken));
         }
     }
 
@@ -75,7 +81,7 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
     }
 
     private async Task PublishAsync(
-        string name, TableSnapshot table, long epoch, List<RowChange<DatabaseRow>> changes, CancellationToken stop)
+        string name, TableSnapshot table, long epoch, List<RowChange<DatabaseRow>> changes, bool isPartial, CancellationToken stop)
     {
         var announced = changes.FindLast(change => change.After?.Layout is not null)?.After!.Layout;
         var json = announced ?? table.State.Setting(LayoutSetting)
@@ -83,14 +89,20 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
         var (layout, cleared) =
             (JsonSerializer.Deserialize<TableLayout>(json)!, changes.FindLastIndex(one => one.Kind == ChangeKind.Clear));
         var (schema, target) = (SchemaOf(layout, table.Schema.PartitionColumns), SqlText.Identifier(name));
-        if (announced is not null && cleared < 0)
-            await keyed.PublishAsync(name, new($"{_application}-columns", epoch), AddColumnsAsync, stop);
 
-        await keyed.PublishAsync(name, new(_application, epoch), ReplaceRowsAsync, stop);
+        // Other columns cannot wait for the end of a transaction, because the table's files must fit them.
+        if (announced is not null && cleared < 0)
+            await CommitAsync($"{_application}-columns", stages: false, AddColumnsAsync);
+
+        await CommitAsync(_application, isPartial && (cleared < 0 || schema.IsSameAs(table.Schema)), ReplaceRowsAsync);
+
+        Task CommitAsync(string application, bool stages, Func<ChangeRun, Task> change) =>
+            keyed.PublishAsync(name, new(application, epoch), run => StagedFiles.ChangeAsync(run, stages, change, stop), stop);
 
         ChangeRun Redefine(ChangeRun run)
         {
-            run.Edit.Redefine(schema, LayoutSetting, json);
+            run.Edit.Redefine(schema);
+            run.Edit.Configure(LayoutSetting, json);
             return run with { Destination = run.Destination with { Schema = schema } };
         }
 
@@ -105,9 +117,10 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
 
             var values = layout.Columns.Where(column => old.Find(column.Name) is null && column.Default is not null)
                 .Select(column => $", {SqlText.Quoted(column.Default!)}::{column.Type} AS {SqlText.Identifier(column.Name)}").ToList();
+            var rows = $"SELECT * EXCLUDE (\"{PinnedTable.Position}\"){string.Concat(values)} FROM {ChangeTarget.Name}";
             run = Redefine(run);
             if (values.Count > 0)
-                await keyed.RunAsync(run, $"INSERT OVERWRITE {target} BY NAME SELECT *{string.Concat(values)} FROM {target}", stop);
+                await keyed.RunAsync(run, $"INSERT OVERWRITE {target} BY NAME {rows}", stop);
         }
 
         async Task ReplaceRowsAsync(ChangeRun run)
@@ -135,7 +148,7 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
             run, [.. rows[false].Select(one => WithOrigin(one.Row, one.Origin!))], width + 1 + keys,
             from => Insert(
                 (value, i) => $"if(s.c{width}[{i + 1}] = '1', t.{SqlText.Identifier(columns[i].Name)}, {value})",
-                $"{from} JOIN {target} t ON {KeyedTables.Match(columns[..keys], width + 1)}"),
+                $"{from} JOIN {ChangeTarget.Name} t ON {KeyedTables.Match(columns[..keys], width + 1)}"),
             stop);
 
         string Insert(Func<string, int, string> valueOf, string from) => $"INSERT INTO {target} BY NAME SELECT "

@@ -23,6 +23,9 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
     /// <summary>Uploaded files that no version has yet.</summary>
     public List<TableFile> Added { get; } = [];
 
+    /// <summary>Files that an earlier edit uploaded. They are added too, but must not be deleted if this edit fails.</summary>
+    public List<TableFile> Adopted { get; } = [];
+
     public RowCounts Counts { get; set; }
 
     /// <summary>A stream's epoch, which the commit records in place of the operation.</summary>
@@ -40,11 +43,13 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         Define(read.Schema with { Columns = [column] }, schema.ToJsonString());
     }
 
-    /// <summary>Replaces the columns, and changes one setting. The remaining files must fit the new columns.</summary>
-    public void Redefine(TableSchema schema, string setting, string value)
+    /// <summary>Replaces the columns. The remaining files must fit them. Call it before <see cref="Configure"/>.</summary>
+    public void Redefine(TableSchema schema) => Define(schema, TableTypes.Struct(schema.Columns));
+
+    public void Configure(string setting, string value)
     {
-        Define(schema, TableTypes.Struct(schema.Columns));
-        var settings = read.State.Metadata!.Configuration?.ToDictionary() ?? [];
+        _definition = _definition is [] ? [new() { MetaData = read.State.Metadata }] : _definition;
+        var settings = _definition[^1].MetaData!.Configuration?.ToDictionary() ?? [];
         settings[setting] = value;
         _definition[^1] = new() { MetaData = _definition[^1].MetaData! with { Configuration = settings } };
     }
@@ -101,7 +106,7 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
                 .. _definition,
                 new() { Txn = (Epoch ?? new(_application, newest.Version + 1)) with { LastUpdated = now.ToUnixTimeMilliseconds() } },
                 .. Removed.Select(path => LogAction.Removing(newest.State.Files[path].Add, changesData: true, now)),
-                .. Added.Select(file => LogAction.Adding(file, changesData: true, now)),
+                .. Added.Concat(Adopted).Select(file => LogAction.Adding(file, changesData: true, now)),
             ];
         }
     }

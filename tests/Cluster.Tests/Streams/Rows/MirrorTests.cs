@@ -92,6 +92,31 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     }
 
     [LongFact]
+    public async Task Transaction_OverSeveralEpochs_AppearsWhole()
+    {
+        const string Rows = "SELECT concat(id, ' ', n, ' ', md5(note)) FROM debits UNION ALL SELECT concat(id) FROM credits";
+        await ExecuteAsync("""
+            CREATE TABLE debits (id int PRIMARY KEY, n numeric(5), note text); ALTER TABLE debits ALTER note SET STORAGE EXTERNAL;
+            CREATE TABLE credits (id int PRIMARY KEY); INSERT INTO debits VALUES (1, 1), (2, 2); INSERT INTO credits VALUES (1)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'debits'), follow_postgres('shop', 'credits')");
+        await EqualsPostgresAsync(Rows);
+        var before = await Sql.TextAsync(Rows);
+
+        // The bad row stops the stream in the middle.
+        await ExecuteAsync("""
+            TRUNCATE credits; INSERT INTO credits VALUES (7); UPDATE debits SET note = repeat('x', 9000) WHERE id = 1;
+            INSERT INTO debits VALUES (3, 'NaN'); DELETE FROM debits WHERE id = 3; UPDATE debits SET id = 4 WHERE id = 1
+            """);
+        var held = await StatusAsync(status => status is { HeldAt: not null, Progress: not null });
+        await StatusAsync(status => status.Epoch > held.Epoch);
+        Assert.Equal(before, await Sql.TextAsync(Rows));
+
+        await SkipAsync("NaN");
+        await EqualsPostgresAsync(Rows);
+    }
+
+    [LongFact]
     public async Task Snapshot_InterruptedInItsSecondTable_ContinuesWithTheChangesOfAll()
     {
         string[] tables = ["early", "middle", "late"];

@@ -25,6 +25,7 @@ internal abstract class PostgresLogSource<T>(
 
     public string? ProgressAt(string? position) => !isAtomic ? null : LogPosition.Parse(position) switch
     {
+        { IsCopied: false, Copied: 0 } => "Beginning the snapshot.",
         { IsCopied: false } at => string.Create(
             CultureInfo.InvariantCulture,
             $"Reading the snapshot of {names[at.Table]}: {at.Copied:N0} of about {Math.Max(at.Copied, at.Expected):N0} rows in all."),
@@ -35,11 +36,13 @@ internal abstract class PostgresLogSource<T>(
     public ValueTask<IStreamReader<RowChange<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var slot = new ChangeSlot(_connection, ChangeSlot.NameOf(Plan, Plan.Of(PieceKind.Source).ElementAt(Number)), time);
-        var feed = new PostgresFeed<T>(slot, new(NewTables(), LogPosition.Parse(position), isAtomic), time);
+        var feed = Wrap(new PostgresFeed<T>(slot, new(NewTables(), LogPosition.Parse(position), isAtomic), time), position);
         return new(new ChangeReader<T>(feed, $"the table{(names.Length > 1 ? "s" : "")} {string.Join(", ", names)}", position, time));
     }
 
     protected abstract FollowedTable<T>[] NewTables();
+
+    protected virtual IChangeFeed<T> Wrap(IChangeFeed<T> feed, string? position) => feed;
 }
 
 internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfiguration configuration, TimeProvider time)
@@ -52,6 +55,9 @@ internal sealed class PostgresTextSource(PostgresTables source, IConfiguration c
     : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time)
 {
     protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i))];
+
+    protected override IChangeFeed<DatabaseRow> Wrap(IChangeFeed<DatabaseRow> feed, string? position) =>
+        source.Tables[0].Layout is null ? new TransactionMarks(feed, position) : feed;
 }
 
 internal sealed class PostgresRecordSource<TRows>(PostgresTables<TRows> source, IConfiguration configuration, TimeProvider time)

@@ -1,0 +1,45 @@
+using System.Text.Json;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Tables;
+
+namespace Cluster.Silo.Streams.Outputs;
+
+/// <summary>
+/// Lets a transaction take several epochs while readers see none of it. Until its end, each commit only lists the table's future files in
+/// a setting.
+/// </summary>
+internal static class StagedFiles
+{
+    private const string Setting = "cluster.mirror.staged";
+
+    public static bool ExistIn(TableSnapshot table) => table.State.Setting(Setting) is { Length: > 0 };
+
+    /// <summary>Applies a change to the staged files, if there are any. Then stages the result, or makes it the table's.</summary>
+    public static async Task ChangeAsync(ChangeRun run, bool stages, Func<ChangeRun, Task> change, CancellationToken cancellationToken)
+    {
+        var (table, edit) = (run.Target.Table, run.Edit);
+        if (!stages && !ExistIn(table))
+        {
+            await change(run);
+            return;
+        }
+
+        var before = ExistIn(table) ? JsonSerializer.Deserialize<TableFile[]>(table.State.Setting(Setting)!)! : table.Files;
+        run.Target.Reads.Add(null);
+        await change(run with { Target = new(run.Target.TableName, table) { Files = before } });
+        var kept = before.Where(file => !edit.Removed.Contains(file.Path)).ToList();
+        edit.Configure(Setting, stages ? JsonSerializer.Serialize(kept.Concat(edit.Added)) : "");
+        edit.Removed.Clear();
+        if (stages)
+        {
+            edit.Added.Clear();
+            return;
+        }
+
+        edit.Removed.UnionWith(table.State.Files.Keys.Except(kept.Select(file => file.Path)));
+        edit.Adopted.AddRange(kept.Where(file => !table.State.Files.ContainsKey(file.Path)));
+
+        // A backup does not have the staged files.
+        await table.LocateAsync(edit.Adopted, cancellationToken);
+    }
+}
