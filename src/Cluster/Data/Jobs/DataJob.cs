@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Client;
 
 namespace Cluster.Data;
 
@@ -6,6 +7,7 @@ namespace Cluster.Data;
 public sealed class DataJob
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(1);
     private readonly IGrainFactory _grains;
 
     internal DataJob(IGrainFactory grains, string id)
@@ -39,11 +41,11 @@ public sealed class DataJob
     /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
     public async IAsyncEnumerable<JobStatus> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var status = await GetStatusAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+        var status = await PollAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
         yield return status;
         while (!status.IsFinal)
         {
-            status = await GetStatusAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+            status = await PollAsync(PollInterval, cancellationToken).ConfigureAwait(false);
             yield return status;
         }
     }
@@ -72,6 +74,24 @@ public sealed class DataJob
         }
 
         throw new InvalidOperationException("A job's watch ends with a final status.");
+    }
+
+    private async Task<JobStatus> PollAsync(TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await GetStatusAsync(wait, cancellationToken).ConfigureAwait(false);
+            }
+            catch (OutcomeUnknownException e) when (FailoverFilter.IsTransport(e.InnerException)
+                && TimeProvider.System.GetElapsedTime(began) < RetryTimeout)
+            {
+                // Busy silos can take longer than a call's deadline to evict a dead one. The job then continues on another silo.
+                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
 
     private async Task<JobStatus> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken) =>
