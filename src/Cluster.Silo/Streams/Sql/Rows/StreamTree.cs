@@ -8,7 +8,7 @@ namespace Cluster.Silo.Streams.Sql.Rows;
 
 /// <summary>
 /// A stream's query as a tree that DuckDB can describe. It has no WITH, sources and other tables are declared ones, and a subquery with the
-/// same columns stands for each call of a window function.
+/// same columns replaces each call of a window function.
 /// </summary>
 internal sealed class StreamTree(PlanningSession session, IReadOnlyList<FollowedSource> sources)
 {
@@ -19,7 +19,7 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
     public IReadOnlyList<JoinedTable> Copies { get; private set; } = [];
 
-    /// <summary>The original table function for each SELECT that stands for one.</summary>
+    /// <summary>The original table function for each SELECT that replaced one.</summary>
     public Dictionary<JsonObject, JsonObject> WindowCalls { get; } = [];
 
     public FollowedSource? SourceOf(JsonObject table) => sources.FirstOrDefault(source => source.Name == table.Text("table_name"));

@@ -13,7 +13,7 @@ internal sealed class ResultRows(RowQuerySettings settings, RowStore store)
     private readonly StoredRows _held = store.NewTable(holdsChanges: true);
     private readonly StoredRows _changing = store.NewTable(expires: !settings.Plan.Changes);
 
-    /// <summary>Rows that no longer change, until KEEP elapses. A row without a column stands for rows that exceeded the limit.</summary>
+    /// <summary>Rows that no longer change, until KEEP elapses. A row without a column marks rows that exceeded the limit.</summary>
     private readonly StoredRows _final = store.NewTable(expires: settings.Keep is not null);
 
     /// <summary>What the last epoch changed in the view. Readers see the epoch before until this one is committed.</summary>
