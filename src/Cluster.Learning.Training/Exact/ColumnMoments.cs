@@ -38,17 +38,20 @@ internal readonly record struct ColumnMoments(long Count, double Mean, double Va
         var products = new ProductSums(slices, slices);
         Span<double> present = stackalloc double[SlicedColumns.Rows];
         Span<double> numbers = stackalloc double[SlicedColumns.Rows];
+        var ones = 0;
         foreach (var (start, count) in groups)
         {
             var values = column.AsSpan(start, count);
-            for (var row = 0; row < count; row++)
+            var hasMissing = double.IsNaN(Lanes.Largest(values));
+            if (hasMissing || ones != count)
             {
-                var isMissing = double.IsNaN(values[row]);
-                present[row] = isMissing ? 0 : 1;
-                numbers[row] = isMissing ? 0 : values[row];
+                for (var row = 0; row < count; row++)
+                    (present[row], numbers[row]) = double.IsNaN(values[row]) ? (0, 0) : (1, values[row]);
+                slices.Set(0, present[..count]);
+                ones = hasMissing ? 0 : count;
             }
-            slices.Set(0, present[..count]);
-            slices.Set(1, numbers[..count]);
+
+            slices.Set(1, hasMissing ? numbers[..count] : values);
             products.Add();
         }
         products.ToArray().CopyTo(sums);

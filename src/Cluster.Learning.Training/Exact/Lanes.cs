@@ -62,8 +62,9 @@ internal static class Lanes
     public static double Dot(ReadOnlySpan<double> left, ReadOnlySpan<double> right)
     {
         var (lanes, i) = (Vector256<double>.Zero, 0);
+        ref double one = ref MemoryMarshal.GetReference(left), other = ref MemoryMarshal.GetReference(right[..left.Length]);
         for (; i <= left.Length - 4; i += 4)
-            lanes += Vector256.Create(left.Slice(i, 4)) * Vector256.Create(right.Slice(i, 4));
+            lanes += Vector256.LoadUnsafe(ref one, (nuint)i) * Vector256.LoadUnsafe(ref other, (nuint)i);
         var sum = lanes[0] + lanes[1] + lanes[2] + lanes[3];
         for (; i < left.Length; i++)
             sum += left[i] * right[i];

@@ -4,7 +4,7 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Logistic regression with the penalty, defaults and results of scikit-learn's <c>LogisticRegression</c>.</summary>
 /// <remarks>
-/// The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it. The target holds class
+/// Up to 2,000 coefficients, they are those of the optimum; scikit-learn's default solver stops before it. The target holds class
 /// numbers. See <see cref="ClassifierTraining"/> for the method and its limits.
 /// </remarks>
 internal sealed record LogisticRegressionTrainer

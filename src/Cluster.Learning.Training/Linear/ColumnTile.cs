@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>Four centered columns that are read together. The last tile is padded by repeating the table's last column.</summary>
-internal sealed class ColumnTile
+internal sealed partial class ColumnTile
 {
     public const int Width = 4;
 
@@ -24,7 +24,7 @@ internal sealed class ColumnTile
 
     /// <summary>Adds each column times its coefficient to the values of the rows from <paramref name="start"/> on.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void Combine(int start, ReadOnlySpan<double> coefficients, Span<double> values)
+    private void Combine(int start, ReadOnlySpan<double> coefficients, Span<double> values)
     {
         var vectors = MemoryMarshal.Cast<double, Vector<double>>(values);
         ref Vector<double> x0 = ref At(0, start, values), x1 = ref At(1, start, values);
@@ -47,7 +47,7 @@ internal sealed class ColumnTile
 
     /// <summary>Adds the products of each column with the rows' factors to its sum, in units of its grid.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public void AddProducts(int start, ReadOnlySpan<double> factors, Span<Int128> sums)
+    private void AddProducts(int start, ReadOnlySpan<double> factors, Span<Int128> sums)
     {
         var vectors = MemoryMarshal.Cast<double, Vector<double>>(factors);
         ref Vector<double> x0 = ref At(0, start, factors), x1 = ref At(1, start, factors);

@@ -59,15 +59,12 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
         var losses = new LossDerivatives(Problem, Math.Min(Group, block.Rows), WithCurvature);
         var curvature = WithCurvature ? new CurvatureSums(Problem, 1) : null;
         var byRow = new double[block.Sparse is null ? 0 : block.Rows * functions];
-        foreach (var (start, rows) in Sample > 1 || WithCurvature ? block.Groups(Sample) : block.Groups(size: Group))
+        foreach (var (start, rows) in Sample > 1 || WithCurvature || functions > 1 ? block.Groups(Sample) : block.Groups(size: Group))
         {
             for (var k = 0; k < functions; k++)
                 losses.Values[k].AsSpan(0, rows).Fill(Dense[k][^1]);
             for (var tile = 0; tile < tiles.Length; tile++)
-            {
-                for (var k = 0; k < functions; k++)
-                    tiles[tile].Combine(start, Dense[k].AsSpan(tile * width), losses.Values[k].AsSpan(0, rows));
-            }
+                tiles[tile].Combine(start, rows, Dense, tile * width, losses.Values, tiles[Math.Min(tile + 1, tiles.Length - 1)]);
             for (var row = 0; row < rows && block.Sparse is { } sparse; row++)
                 AddSparse(sparse.IndicesOf(start + row), sparse.ValuesOf(start + row), losses.Values, row);
             losses.Compute(block, start, rows);
@@ -75,10 +72,7 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
 
             // Backwards, since the last columns are still in the processor's cache.
             for (var tile = tiles.Length - 1; tile >= 0; tile--)
-            {
-                for (var k = 0; k < functions; k++)
-                    tiles[tile].AddProducts(start, losses.First[k].AsSpan(0, rows), sums[k].AsSpan(tile * width));
-            }
+                tiles[tile].AddProducts(start, rows, losses.First, sums, tile * width, tiles[Math.Max(tile - 1, 0)]);
             for (var k = 0; k < functions; k++)
             {
                 var first = losses.First[k].AsSpan(0, rows);

@@ -13,6 +13,9 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
     private const int MaxPasses = 1000;
     private const double WideTolerance = 1e-7;
 
+    /// <summary>Scikit-learn's <c>tol</c>. It applies to the scaled columns here, so the result does not depend on their units.</summary>
+    private const double GradientTolerance = 1e-4;
+
     /// <inheritdoc/>
     public override double? Distance => double.IsFinite(Search!.Size) ? Search.Size : null;
 
@@ -54,6 +57,13 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
             var shorter = new double[trial.Length];
             Lanes.AddScaled(line.Step, Math.Clamp(before / (before - after), 0.1, 0.5), shorter);
             return Try(line with { Step = shorter }, Math.Min(Losses.Bound, 8 * merged.Largest));
+        }
+
+        // With a rare class or a weak penalty, the gradient is small long before the optimum. So is the loss.
+        if (Problem is { IsWide: true, SparseWidth: 0, Loss: not ClassifierLoss.SquaredHinge }
+            && Lanes.Largest(gradient) <= GradientTolerance * Math.Min(Problem.Weight, 10 * loss))
+        {
+            return new Trained<LinearClassifier>(Problem.ToModel(trial));
         }
 
         line = LineFrom(trial, loss, gradient, merged.Curvature);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
@@ -20,9 +21,14 @@ internal sealed record WideScalePass(LinearProblem Problem, WeightedRange Range)
         var sums = new Sums(new long[block.Columns.Length], new long[block.Columns.Length], []);
         foreach (var (i, column) in block.Columns.Index())
         {
-            foreach (var value in column)
-                sums.Exponents[i] += Math.Max(0, Math.ILogB(value));
-            sums.Counts[i] = column.Length - column.AsSpan().Count(0);
+            var (exponents, count) = (0L, 0L);
+            foreach (var bits in MemoryMarshal.Cast<double, long>(column.AsSpan()))
+            {
+                var exponent = (bits >> 52 & 0x7FF) - 1023;
+                (exponents, count) = (exponents + (exponent & ~(exponent >> 63)), count + (bits << 1 == 0 ? 0 : 1));
+            }
+
+            (sums.Exponents[i], sums.Counts[i]) = (exponents, count);
         }
         if (block.Sparse is not { } sparse)
             return sums;

@@ -46,22 +46,31 @@ internal sealed record PcaTrainer
                 throw new TableException("PCA needs at least two rows that differ in a feature.");
 
             var (axes, squares) = (new List<double[]>(), new List<double>());
-            foreach (var (sum, axis) in PrincipalAxes.Of(scatter, (int)Math.Min(scatter.Rows - 1, MaxFeatures)))
-            {
-                axes.Add(axis);
-                squares.Add(sum);
-                if (axes.Count == Math.Min(scatter.Rows, Options.NComponents)
-                    || (Options.NComponents < 1 && squares.Sum() / total > Options.NComponents))
-                {
-                    break;
-                }
-            }
+            if (scatter.Origin.Length < WideProducts.MinColumns || !TakeEnough(LeadingAxes.Of(scatter)))
+                TakeEnough(PrincipalAxes.Of(scatter, (int)Math.Min(scatter.Rows - 1, MaxFeatures)));
             return new Trained<Projection>(new Projection(scatter.Means, [.. axes])
             {
                 Variances = [.. squares.Select(sum => sum / (scatter.Rows - 1))],
                 Ratios = [.. squares.Select(sum => sum / total)],
                 Whiten = Options.Whiten,
             });
+
+            bool TakeEnough(IEnumerable<(double, double[])> found)
+            {
+                (axes, squares) = ([], []);
+                foreach (var (sum, axis) in found)
+                {
+                    axes.Add(axis);
+                    squares.Add(sum);
+                    if (axes.Count == Math.Min(Math.Min(scatter.Rows, axis.Length), Options.NComponents)
+                        || (Options.NComponents < 1 && squares.Sum() / total > Options.NComponents))
+                    {
+                        return true;
+                    }
+                }
+
+                return false;
+            }
         }
     }
 }

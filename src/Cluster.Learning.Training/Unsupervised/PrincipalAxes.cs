@@ -96,7 +96,7 @@ internal static class PrincipalAxes
     }
 
     // As in scikit-learn, the largest entry becomes positive. If entries differ only by rounding, the first one is used.
-    private static double[] Normalize(double[] vector)
+    public static double[] Normalize(double[] vector)
     {
         var largest = vector.Max(Math.Abs) * (1 - 1e-12);
         var length = Math.CopySign(Math.Sqrt(Dot(vector, vector)), Array.Find(vector, value => Math.Abs(value) >= largest));
@@ -116,7 +116,7 @@ internal static class PrincipalAxes
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private static void Rotate(Span<double> one, Span<double> other, double cosine, double sine)
+    public static void Rotate(Span<double> one, Span<double> other, double cosine, double sine)
     {
         Span<Vector256<double>> left = AsLanes(one), right = AsLanes(other);
         var (cosines, sines) = (Vector256.Create(cosine), Vector256.Create(sine));

@@ -22,12 +22,25 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
 
     public double this[int one, int other] => Products[Index(Math.Max(one, other), Math.Min(one, other))];
 
-    /// <summary>Sums up to <see cref="GroupRows"/> rows. Row i goes to lane i mod 4 on every processor, for identical results.</summary>
+    /// <summary>Sums up to <see cref="GroupRows"/> rows. It overwrites a spare array of products, if there is one.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public static Scatter Of(double[][] columns, int start, int rows)
+    public static Scatter Of(double[][] columns, int start, int rows, double[]? spare = null)
     {
         var width = columns.Length;
-        var scatter = new Scatter(rows, new double[width], new double[width], new double[Index(width, 0)]);
+        var scatter = new Scatter(rows, new double[width], new double[width], spare ?? new double[Index(width, 0)]);
+        if (width >= WideProducts.MinColumns)
+        {
+            var shifted = new double[GroupRows];
+            for (var i = 0; i < width; i++)
+            {
+                Lanes.Shift(columns[i].AsSpan(start, rows), scatter.Origin[i] = columns[i][start], 1, shifted);
+                scatter.Offsets[i] = Sum(shifted) / rows;
+            }
+
+            WideProducts.Set(scatter, columns, start);
+            return scatter;
+        }
+
         var buffer = ArrayPool<double>.Shared.Rent((width + 4) * Stride);
         var centered = buffer.AsSpan((int)(-Marshal.UnsafeAddrOfPinnedArrayElement(buffer, 0) & 63) / sizeof(double));
         centered.Slice(width * Stride, (-width & 3) * Stride).Clear();
@@ -69,7 +82,7 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
         return this with { Rows = Rows + next.Rows };
     }
 
-    private static int Index(int row, int column) => row * (row + 1) / 2 + column;
+    public static int Index(int row, int column) => row * (row + 1) / 2 + column;
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static double Sum(ReadOnlySpan<double> group)
@@ -81,6 +94,7 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
         return Total(sum);
     }
 
+    // Row i goes to lane i mod 4 on every processor, for identical results.
     // Four columns by two, whose sums stay in registers. Meanwhile, it prefetches a column of the next group.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private unsafe void SetTile(ReadOnlySpan<double> centered, int i, int j, ReadOnlySpan<double> next)

@@ -13,13 +13,13 @@ internal sealed record ScatterTree(Dictionary<long, Scatter> Nodes, List<Feature
     /// <inheritdoc cref="Reducer.Check(TableRange)"/>
     public static ScatterTree Of(FeatureBlock block)
     {
-        var tree = new ScatterTree([], []);
+        var (tree, spares) = (new ScatterTree([], []), new Stack<double[]>());
         for (int start = 0, end; start < block.Rows; start = end)
         {
             var first = block.FirstRow + start;
             end = Math.Min(block.Rows, start + Group - (int)(first % Group));
             if (end - start == Group)
-                tree.Add(first, Scatter.Of(block.Columns, start, Group));
+                tree.Add(first, Scatter.Of(block.Columns, start, Group, spares.TryPop(out var spare) ? spare : null), spares);
             else
                 tree.Edges.Add(new FeatureBlock(first, Array.ConvertAll(block.Columns, all => all[start..end]), new double[end - start]));
         }
@@ -67,11 +67,12 @@ internal sealed record ScatterTree(Dictionary<long, Scatter> Nodes, List<Feature
         return Scatter.Of(columns, 0, pieces.Sum(piece => piece.Rows));
     }
 
-    private void Add(long first, Scatter node)
+    private void Add(long first, Scatter node, Stack<double[]>? spares = null)
     {
         while ((first ^ node.Rows) is var place && Nodes.TryGetValue(place, out var sibling) && sibling.Rows == node.Rows)
         {
             Nodes.Remove(place);
+            spares?.Push((place < first ? node : sibling).Products);
             (first, node) = place < first ? (place, sibling.Append(node)) : (first, node.Append(sibling));
         }
         Nodes.Add(first, node);

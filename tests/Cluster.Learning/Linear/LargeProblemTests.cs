@@ -6,7 +6,7 @@ public sealed class LargeProblemTests
     [Theory]
     [InlineData(90_000, 13, 0, 2, 1e-10)]
     [InlineData(3000, 21, 0, 3, 1e-10)]
-    [InlineData(200, 701, 0, 3, 1e-6)]
+    [InlineData(200, 701, 0, 3, 1e-4)]
     [InlineData(1500, 0, 3000, 4, 1e-6)]
     [InlineData(1500, 3, 3000, 2, 1e-6)]
     public void Classifiers_AnyShape_ReachTheOptimum(int rows, int dense, int sparse, int classes, double tolerance)

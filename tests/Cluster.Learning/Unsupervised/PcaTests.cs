@@ -28,6 +28,10 @@ public sealed class PcaTests
         Noise(7001, 7), () => new PcaTrainer().Start(7), model => Bits.Hash([model.Mean, model.Variances, .. model.Components])[..16]));
 
     [Fact]
+    public void Fit_WideTableInAnyBlocksOnAnyProcessor_HasTheSameBits() => Assert.Equal("93BBD2EB32115AFC", Bits.HashOfAll(
+        Noise(1700, 75), () => new PcaTrainer().Start(75), model => Bits.Hash([model.Mean, model.Variances, .. model.Components])[..16]));
+
+    [Fact]
     public void Whiten_UnequalScalesAndDependentColumns_GivesUncorrelatedUnitColumns_AndZeros()
     {
         var noise = Noise(3000, 3).Columns;
