@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
@@ -24,7 +25,7 @@ internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, 
         var weights = hasWeights ? new double[pairs.Length / 2] : null;
         if (weights is null)
         {
-            pairs.Sort();
+            SortByDigits(pairs, first);
         }
         else
         {
@@ -45,5 +46,31 @@ internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, 
         for (var i = 0; i < pairs.Length; i++)
             (from[i], to[i]) = ((int)(pairs[i] >> 32), checked((ushort)((pairs[i] & uint.MaxValue) - first)));
         return new EdgeBlock(first, count, from, to, weights);
+    }
+
+    // A radix sort, whose time grows no faster than the block: two digits of the target, and three of the source.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void SortByDigits(Span<long> pairs, int first)
+    {
+        const int mask = (1 << 11) - 1;
+        Span<long> from = pairs, to = GC.AllocateUninitializedArray<long>(pairs.Length);
+        Span<int> starts = stackalloc int[mask + 2];
+        foreach (var shift in (ReadOnlySpan<int>)[0, 11, 32, 43, 54])
+        {
+            starts.Clear();
+            foreach (var pair in from)
+                starts[(int)((pair - first) >> shift & mask) + 1]++;
+            if (starts[1] == from.Length)
+                continue;
+            for (var i = 1; i < starts.Length; i++)
+                starts[i] += starts[i - 1];
+            foreach (var pair in from)
+                to[starts[(int)((pair - first) >> shift & mask)]++] = pair;
+            var sorted = to;
+            to = from;
+            from = sorted;
+        }
+
+        from.CopyTo(pairs);
     }
 }

@@ -20,11 +20,12 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
         var (from, active, count) = (block.From, senders.Vertices, 0);
         if (from.Length == 0 || (active is not null && (active[^1] < from[0] || active[0] > from[^1])))
             return null;
+        var ranks = active?.Length > vertices / 256 ? SenderRanks.Of(active, vertices) : null;
         var messages = ArrayPool<T>.Shared.Rent(block.Count);
         Span<ulong> reached = stackalloc ulong[(block.Count + 63) / 64];
         for (int edge = 0, sender = 0; edge < from.Length;)
         {
-            sender = active is null ? from[edge] : Seek(active, sender, from[edge]);
+            sender = active is null ? from[edge] : ranks?.Before(from[edge]) ?? Seek(active, sender, from[edge]);
             if (sender == senders.Values.Length)
                 break;
             var (source, value) = (active?[sender] ?? sender, Value(senders.Values[sender]));

@@ -20,7 +20,7 @@ internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] Ou
 
     /// <summary>The numbers that the vertices of another table have in this one.</summary>
     public int[] Find(VertexTable part) =>
-        Strings is null ? Array.ConvertAll(part.Integers!, id => Array.BinarySearch(Integers!, id)) : Array.ConvertAll(part.Strings!, Find);
+        Strings is null ? Find(Integers!, part.Integers!, Comparer<long>.Default) : Find(Strings, part.Strings!, StringComparer.Ordinal);
 
     /// <summary>The vertices of both tables, with their degrees added.</summary>
     public VertexTable Union(VertexTable other) => Strings is null
@@ -42,6 +42,21 @@ internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] Ou
             taken += InDegrees[vertex];
         }
         return [.. starts, Count];
+    }
+
+    // Both lists ascend, so each search gallops on from the last. A search of the whole list would miss the cache at most steps.
+    private static int[] Find<T>(T[] all, T[] some, IComparer<T> comparer)
+    {
+        var start = 0;
+        return Array.ConvertAll(some, id =>
+        {
+            var step = 1;
+            for (; start + step < all.Length && comparer.Compare(all[start + step - 1], id) < 0; step *= 2)
+                start += step;
+            var place = Array.BinarySearch(all, start, Math.Min(step, all.Length - start), id, comparer);
+            start = place < 0 ? ~place : place + 1;
+            return place;
+        });
     }
 
     private VertexTable Union<T>(T[] left, T[] right, VertexTable other, IComparer<T> comparer)

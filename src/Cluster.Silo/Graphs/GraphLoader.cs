@@ -11,8 +11,12 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
     /// <summary>Limits the size of a round's results, which must fit in one array.</summary>
     public const long MaxVertexBytes = 512 << 20;
 
-    /// <summary>Each block reads from each run, so a large graph gets larger blocks instead of more.</summary>
-    private const int ManyBlocks = 256;
+    /// <summary>Each block reads from each run, and scans all values. So a large graph gets larger blocks, not more.</summary>
+    private const int MinBlocks = 24;
+    private const int MaxBlocks = 256;
+
+    /// <summary>Sorting a block of this many edges takes about 100 MB.</summary>
+    private const int LargeBlockEdges = 4 << 20;
 
     public Task<ReadGraphResult> ReadAsync(ReadGraphTask task) => Task.Run(
         async () =>
@@ -66,7 +70,8 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
             throw new TableException($"More than {EdgeTable.MaxTogether:N0} edges lead to '{vertices.IdOf(hub)}'. Merge repeated edges.");
         files.Write(GraphFiles.VerticesName, vertices);
 
-        var starts = vertices.Cut(Math.Max(EdgeTable.ChunkRows(services) / 4, stored / ManyBlocks));
+        var wanted = Math.Max(stored / LargeBlockEdges, 4 * services.Hosts.Active.Count * services.Threads);
+        var starts = vertices.Cut(Math.Max(EdgeTable.ChunkRows(services) / 4, stored / Math.Clamp(wanted, MinBlocks, MaxBlocks)));
         var runs = ((EdgeRuns)(await ComputeAsync(new WriteRunsWork(table, starts, weight), table.Chunks.Length))!).Runs;
         await ComputeAsync(new WriteBlocksWork(source.Id, starts, runs, weight is not null), starts.Length - 1);
         await files.DeleteAsync(GraphFiles.RunPrefix);
