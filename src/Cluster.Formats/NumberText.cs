@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using System.Text.Unicode;
 
@@ -51,20 +52,22 @@ internal static class NumberText
             && new CsvNumbers(decimalComma, ';').TryParse(letters[..length], out number) && double.IsFinite(number);
     }
 
-    // Most numbers have few digits. Then both the digits and the power of ten are exact, and one division rounds correctly.
-    private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
+    /// <summary>Reads a number of few digits. The digits and the power of ten are exact, so one division rounds correctly.</summary>
+    public static bool TryParseShort<T>(ReadOnlySpan<T> text, T sign, out double number)
+        where T : struct, IBinaryInteger<T>
     {
         number = 0;
         if (text.IsEmpty)
             return false;
 
         // Handle the minus sign without a branch, which would be unpredictable.
-        var minus = text[0] == '-' ? 1 : 0;
-        text = text[(minus + (text[0] == '+' ? 1 : 0))..];
+        var first = uint.CreateTruncating(text[0]);
+        var minus = first == '-' ? 1 : 0;
+        text = text[(minus + (first == '+' ? 1 : 0))..];
         var (digits, point) = (0UL, -1);
         for (var i = 0; i < text.Length; i++)
         {
-            var digit = (uint)text[i] - '0';
+            var digit = uint.CreateTruncating(text[i]) - '0';
             if (digit <= 9)
                 digits = digits * 10 + digit;
             else if (text[i] == sign && point < 0)

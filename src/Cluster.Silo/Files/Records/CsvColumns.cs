@@ -132,6 +132,14 @@ internal static class CsvColumns
     private static bool TryParseNumber<T>(ReadOnlySpan<char> text, CsvRow row, int member, out T value)
         where T : struct, INumber<T>
     {
+        // Only a point before three digits can separate thousands.
+        if (typeof(T) == typeof(double) && row.Options.DecimalComma != true && text is not [.., '.', _, _, _]
+            && NumberText.TryParseShort(text, '.', out var plain) && row.UnitOf(member).Accepts(default, plain == 0))
+        {
+            value = (T)(object)plain;
+            return true;
+        }
+
         if (text.IsEmpty || !char.IsAsciiDigit(text[^1]))
         {
             if ((typeof(T) == typeof(double) || typeof(T) == typeof(float)) && MissingValues.IsNotFinite(text))

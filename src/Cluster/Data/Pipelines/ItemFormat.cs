@@ -161,7 +161,7 @@ internal sealed class CsvLine(bool escapeFormulas)
 
     /// <summary>Includes all common separators, because a spreadsheet may use semicolons and other readers auto-detect them.</summary>
     private static readonly SearchValues<char> NeedQuotes = SearchValues.Create(",;\t|\"\r\n");
-    private readonly List<string> _values = [];
+    private readonly RowWriter _text = new();
 
     public static bool IsValue(Type type) => Nullable.GetUnderlyingType(type) is { } value
         ? IsValue(value)
@@ -169,7 +169,24 @@ internal sealed class CsvLine(bool escapeFormulas)
             || type == typeof(DateTimeOffset)
             || type == typeof(DateOnly) || type == typeof(TimeOnly) || type == typeof(TimeSpan) || type == typeof(Guid);
 
-    public void Add<T>(T value) => _values.Add(value switch
+    public void Add<T>(T value)
+    {
+        Span<byte> digits = stackalloc byte[32];
+        if (value is double number && number.TryFormat(digits, out var length, provider: CultureInfo.InvariantCulture))
+            _text.Write(digits[..length]);
+        else
+            _text.WriteText(Format(value));
+        _text.Write((byte)',');
+    }
+
+    public void End(RowWriter to)
+    {
+        to.Write(_text.Written[..Math.Max(0, _text.Length - 1)]);
+        to.Write((byte)'\n');
+        _text.Length = 0;
+    }
+
+    private string Format<T>(T value) => value switch
     {
         null => "",
         string text => Field(text),
@@ -182,21 +199,7 @@ internal sealed class CsvLine(bool escapeFormulas)
         TimeOnly time => time.ToString("HH:mm:ss.FFFFFFF", CultureInfo.InvariantCulture),
         IFormattable other => other.ToString(null, CultureInfo.InvariantCulture),
         _ => value.ToString() ?? "",
-    });
-
-    public void End(RowWriter to)
-    {
-        for (var i = 0; i < _values.Count; i++)
-        {
-            if (i > 0)
-                to.Write((byte)',');
-
-            to.WriteText(_values[i]);
-        }
-
-        to.Write((byte)'\n');
-        _values.Clear();
-    }
+    };
 
     private string Field(string text) => Quoted(escapeFormulas ? SpreadsheetText.Escape(text) : text);
 
