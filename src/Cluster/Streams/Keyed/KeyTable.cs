@@ -53,15 +53,12 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
     /// <summary>Looks up keys in a block. Short loops let the processor overlap several cache misses.</summary>
     public void FindOrAdd(byte[] block, ReadOnlySpan<(int Start, int Length)> keys, int[] indexes, bool willChange)
     {
-        Span<ulong> digests = stackalloc ulong[keys.Length];
-        for (var i = 0; i < keys.Length; i++)
-            digests[i] = PairTable.DigestOf(block.AsSpan(keys[i].Start, keys[i].Length));
-
-        _keys.Prefetch(digests);
+        if (_keys.IsLarge)
+            Prefetch(block, keys);
         for (var i = 0; i < keys.Length; i++)
             indexes[i] = FindOrAdd(block.AsSpan(keys[i].Start, keys[i].Length));
 
-        foreach (var index in indexes.AsSpan(0, willChange ? keys.Length : 0))
+        foreach (var index in indexes.AsSpan(0, willChange && _keys.IsLarge ? keys.Length : 0))
             NoteChange(index);
     }
 
@@ -143,6 +140,14 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
             HasState = !from.TrySkipZero(),
         };
         return entry.HasState ? entry with { State = _states.Read(from) } : entry;
+    }
+
+    private void Prefetch(byte[] block, ReadOnlySpan<(int Start, int Length)> keys)
+    {
+        Span<ulong> digests = stackalloc ulong[keys.Length];
+        for (var i = 0; i < keys.Length; i++)
+            digests[i] = PairTable.DigestOf(block.AsSpan(keys[i].Start, keys[i].Length));
+        _keys.Prefetch(digests);
     }
 
     private void Restore(ReadOnlySpan<byte> key, in KeyEntry<TState> entry)
