@@ -40,6 +40,11 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await models.GetByRole(AriaRole.Button, new() { Name = "Predict" }).ClickAsync();
         await Expect(models.Locator(".learn-answer")).ToHaveTextAsync("Adelie");
         await Expect(tab.Region("Training runs")).ToContainTextAsync("RandomForestClassifier");
+        await Expect(training).ToContainTextAsync("Baseline: accuracy 0.");
+        await models.GetByLabel("Table or files with new rows").FillAsync(Repository.Table("penguins.csv"));
+        await models.GetByRole(AriaRole.Button, new() { Name = "Compare versions" }).ClickAsync();
+        await Expect(models.Locator("[data-label='On new rows']")).ToContainTextAsync("ROC AUC");
+        await Expect(models).ToContainTextAsync("species from 7 inputs, on 258 rows of birds");
         await tab.ShootBothWidthsAsync("learning-model");
 
         using var answer = await cluster.Http.PostAsJsonAsync(

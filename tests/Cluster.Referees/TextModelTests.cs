@@ -44,6 +44,12 @@ public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
         ("ngram_range=(2,2), min_df=0.03, binary=True", new() { NgramRange = (2, 2), MinDf = 0.03, Binary = true }),
         ("max_df=0.3, min_df=4, use_idf=False, norm=None", new() { MaxDf = 0.3, MinDf = 4, UseIdf = false, Norm = TfidfNorm.None }),
         ("max_features=4", new() { MaxFeatures = 4 }),
+        (
+            "analyzer='char', ngram_range=(1,3), min_df=2, lowercase=False",
+            new() { Analyzer = TextAnalyzer.Char, NgramRange = (1, 3), MinDf = 2, Lowercase = false }),
+        (
+            "analyzer='char', ngram_range=(2,2), preprocessor=lambda text: ''.join(c.lower()[0] for c in text)",
+            new() { Analyzer = TextAnalyzer.Char, NgramRange = (2, 2) }),
     ];
 
     private readonly TemporaryFolder _folder = new();

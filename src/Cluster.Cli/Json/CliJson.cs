@@ -43,6 +43,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(ModelPrediction))]
 [JsonSerializable(typeof(PredictionFile))]
 [JsonSerializable(typeof(PublishedModel))]
+[JsonSerializable(typeof(ScoreDocument))]
 [JsonSerializable(typeof(IReadOnlyList<PublishedModel>))]
 [JsonSerializable(typeof(RegisterAdviceDocument))]
 [JsonSerializable(typeof(RegisterDocument))]

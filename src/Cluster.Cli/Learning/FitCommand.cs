@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Learning;
 using Cluster.Shared;
@@ -14,6 +12,7 @@ internal sealed class FitCommand : CliCommand
     private const string Regression = "regression";
 
     private readonly TableArguments _table = new();
+    private readonly HoldoutArguments _holdout = new();
     private readonly PipelineArguments _pipeline = new("MaxDepth=5, ClassWeight=balanced, SampleWeight=COLUMN");
 
     private readonly Option<string> _target =
@@ -41,17 +40,11 @@ internal sealed class FitCommand : CliCommand
         CustomParser = IntegerParser.InRange("--folds", 2, 100),
     };
 
-    private readonly Option<bool> _stratify = new("--stratify")
+    private readonly Option<string?> _metric = new("--metric")
     {
-        Description = "Give each class the same share of the training rows and of the held-out rows.",
-    };
-
-    private readonly Option<double> _testSize = new("--test-size")
-    {
-        Description = "The rows held out to score the model: a fraction below 1, or a row count.",
-        HelpName = "SIZE",
-        DefaultValueFactory = _ => 0.25,
-        CustomParser = ParseTestSize,
+        Description = $"The score that ranks cross-validated models: {string.Join(", ", ModelMetric.All.Select(metric => metric.Name))}. "
+            + "Default: roc-auc for classes, r2 for numbers.",
+        HelpName = "NAME",
     };
 
     private readonly Option<int> _randomState = new("--random-state")
@@ -72,8 +65,8 @@ internal sealed class FitCommand : CliCommand
         Add(_task);
         _pipeline.AddTo(this);
         Add(_folds);
-        Add(_stratify);
-        Add(_testSize);
+        Add(_metric.AcceptOnlyFromAmong([.. ModelMetric.All.Select(metric => metric.Name)]));
+        _holdout.AddTo(this);
         Add(_randomState);
     }
 
@@ -83,6 +76,7 @@ internal sealed class FitCommand : CliCommand
         "cluster learning fit penguins.csv --target species --publish penguins",
         "cluster learning fit houses.csv --target price --model auto",
         "cluster learning fit orders.csv --target fraud --stratify --dates --set ClassWeight=balanced --set MaxDepth=8 --folds 5",
+        "cluster learning fit sales.csv --target units --model auto --split-by-time day --refit --publish units",
         "cluster learning fit --table sales --target returned --save store://main/models/returns.onnx",
         "cluster learning fit houses.csv --target price --model ridge --scale --drop address",
         "cluster learning fit 'sales/*.csv' --target returned --model logistic --test-size 0.2 --random-state 42 --json | jq .score",
@@ -94,47 +88,71 @@ internal sealed class FitCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var all = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
         target = all.Schema.Find(target).Name;
-        var choice = _pipeline.Choice(context, (uint)context.Arguments.GetValue(_randomState));
+        var choice = _holdout.WithFolds(_pipeline.Choice(context, (uint)context.Arguments.GetValue(_randomState)), context) with
+        {
+            Metric = context.Arguments.GetValue(_metric),
+        };
         var encoded = all.Schema.Columns.Where(column => column.IsDate && column.Name != target)
             .Where(_ => choice.HasDates || name == ModelChoice.Auto);
-        foreach (var warning in all.Drop([.. encoded.Select(column => column.Name)]).Warnings)
+        foreach (var warning in choice.Features(all).Warnings.Intersect(all.Drop([.. encoded.Select(column => column.Name)]).Warnings))
             context.WriteNote($"warning: {warning}");
 
         var table = all.DropMissing(target);
-        var (train, test) = Split(context, table, target);
-        var isClass = context.Arguments.GetValue(_task) is { } task ? task == Classification : ModelPreset.IsClass(all.Schema.Find(target));
+        var (train, test) = _holdout.TestPath(context) is { } path
+            ? (table, (await _table.ReadOtherAsync(context, connection.Client.Learning, path, cancellationToken)).DropMissing(target))
+            : await _holdout.SplitAsync(context, table, target, choice, cancellationToken);
+        var isClass = IsClass(context, all.Schema.Find(target), name);
         name ??= DefaultModel(context, all.Schema, target, isClass);
         int? folds = context.Arguments.GetValue(_folds) is > 0 and var given ? given : null;
-        var (trials, model) = await FitProgress.ShowAsync(context, async progress =>
+        var (trials, model, score) = await FitProgress.ShowAsync(context, async progress =>
         {
             var ranked = await choice.RankAsync(name, train, target, isClass, folds, progress, cancellationToken);
-            return (ranked, await ranked[0].Pipeline.FitAsync(train, target, progress, cancellationToken));
-        });
-        foreach (var warning in model.Report.Warnings.Except(all.Warnings))
-            context.WriteNote($"warning: {warning}");
+            var tested = await FitAsync(train);
+            var heldOut = await tested.ScoreAsync(test, cancellationToken);
+            return (ranked, _holdout.Refits(context) ? await FitAsync(table) : tested, heldOut);
 
-        var score = await model.ScoreAsync(test, cancellationToken);
-        var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
+            Task<TrainedModel> FitAsync(LearningTable rows) =>
+                ranked[0].Pipeline.FitAsync(choice.Features(rows), target, progress, cancellationToken);
+        });
+
+        string[] warnings = [.. model.Report.Warnings, .. ModelChoice.FileWarnings(test).Except(all.Warnings), .. score.Warnings];
+        foreach (var warning in warnings.Except(all.Warnings))
+            context.WriteNote($"warning: {warning}");
+        var published = await _pipeline.KeepAsync(context, connection.Client, model, score, cancellationToken);
+        var metric = ModelMetric.Find(choice.Metric, model.Report.Classes.Count > 0);
         if (context.Json)
         {
-            var document = FitDocument.From(trials[0].Name, model.Report, score) with { Ranking = RankedModel.From(trials) };
+            var document = FitDocument.From(trials[0].Name, model.Report, score) with
+            {
+                Ranking = RankedModel.From(trials, metric),
+                Warnings = [.. warnings, .. PublishCommand.WarningsOf(published)],
+            };
             context.WriteDocument(document, CliJson.Documents.FitDocument);
-        }
-        else
-        {
-            RankedModel.Write(context.Terminal, RankedModel.From(trials), model.Report.Classes.Count > 0);
-            FitReport.Write(context.Terminal, new Fitted(all, table, model.Report, score));
-            if (published is not null)
-                context.WriteNote($"published as version {published.Version} of {published.Name}");
+            return ExitCode.Ok;
         }
 
+        RankedModel.Write(context.Terminal, RankedModel.From(trials, metric), metric);
+        FitReport.Write(context.Terminal, new Fitted(all, choice.Features(table), model.Report, score));
+        if (_holdout.Refits(context))
+            context.WriteNote("the final model has learned from all rows; the scores are from a fit without the held-out ones");
+        if (published is not null)
+            context.WriteNote($"published as version {published.Version} of {published.Name}");
         return ExitCode.Ok;
     }
 
-    private (LearningTable Train, LearningTable Test) Split(CommandContext context, LearningTable table, string target)
+    private bool IsClass(CommandContext context, TableColumn target, string? model)
     {
-        var (size, state) = (context.Arguments.GetValue(_testSize), (uint)context.Arguments.GetValue(_randomState));
-        return context.Arguments.GetValue(_stratify) ? table.StratifiedSplit(target, size, state) : table.TrainTestSplit(size, state);
+        if (context.Arguments.GetValue(_task) is { } task)
+            return task == Classification;
+
+        var canDoBoth = model is null || ModelPreset.IsClassifier(model, true) != ModelPreset.IsClassifier(model, false);
+        if (canDoBoth && ModelPreset.IsClass(target) && target is { Kind: ColumnKind.Number, Distinct: > 2 })
+        {
+            context.WriteNote(
+                $"the {target.Distinct} integers of '{FitReport.Short(target.Name)}' are classes; for a count, use --task {Regression}");
+        }
+
+        return ModelPreset.IsClass(target);
     }
 
     private static string DefaultModel(CommandContext context, TableSchema schema, string target, bool isClass)
@@ -144,18 +162,5 @@ internal sealed class FitCommand : CliCommand
             context.WriteNote($"column '{FitReport.Short(text.Name)}' holds free text, so the model is {name}; --model chooses another");
 
         return name;
-    }
-
-    private static double ParseTestSize(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var size) && size > 0
-            && (size < 1 || size == Math.Floor(size)))
-        {
-            return size;
-        }
-
-        result.AddError($"--test-size {text} is not valid. Use a fraction between 0 and 1, such as 0.2, or a row count.");
-        return 0;
     }
 }

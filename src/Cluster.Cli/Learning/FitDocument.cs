@@ -22,7 +22,7 @@ namespace Cluster.Cli.Learning;
 /// <param name="Intercepts">The intercept of each function.</param>
 /// <param name="FeatureImportances">Empty unless the model consists of trees.</param>
 /// <param name="Iterations">The number of gradient boosting iterations; null for other models.</param>
-/// <param name="Warnings">Possible misinterpretations of the table's data.</param>
+/// <param name="Warnings">Warnings about the table, the training, the scores and the published version.</param>
 internal sealed record FitDocument(
     string Model,
     string Target,
@@ -48,6 +48,12 @@ internal sealed record FitDocument(
     /// <summary>The cross-validated models, the best first; empty without <c>--folds</c> or <c>--model auto</c>.</summary>
     public IReadOnlyList<RankedModel> Ranking { get; init; } = [];
 
+    /// <inheritdoc cref="ModelScore.BaselineScore"/>
+    public double? BaselineScore { get; init; }
+
+    /// <inheritdoc cref="ModelScore.BaselineLogLoss"/>
+    public double? BaselineLogLoss { get; init; }
+
     public static FitDocument From(string model, ModelReport report, ModelScore score) => new(
         model,
         report.Target,
@@ -68,5 +74,9 @@ internal sealed record FitDocument(
         report.Intercepts,
         report.FeatureImportances,
         report.Iterations,
-        report.Warnings);
+        report.Warnings)
+    {
+        BaselineScore = score.BaselineScore,
+        BaselineLogLoss = score.BaselineLogLoss,
+    };
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Learning;
+using Cluster.Shared;
 using Spectre.Console;
 using TableColumn = Cluster.Learning.TableColumn;
 
@@ -36,6 +37,7 @@ internal static class FitReport
                 : $"log loss {Number(loss)}; no ROC AUC, which needs rows of two classes and at most 20 million probabilities");
         }
 
+        terminal.Output.WriteLine($"baseline: {ModelMetric.Baseline(score)}");
         WriteTraining(terminal, fitted.All, fitted.Table, report);
 
         if (isClassifier)
@@ -73,7 +75,8 @@ internal static class FitReport
         var features = table.Schema.Columns.Where(column => column.Name != report.Target).ToList();
         var weights = features.FindAll(column => column.Name == report.SampleWeight);
         features.RemoveAll(weights.Contains);
-        var used = features.Where(column => column.Kind is ColumnKind.Number or ColumnKind.Category && !column.IsFreeText).ToList();
+        var used = features.FindAll(column =>
+            column.Kind is ColumnKind.Number or ColumnKind.Category or ColumnKind.Text && !column.IsFreeText);
         var texts = features.FindAll(column => column.IsFreeText);
         var terms = report.Features.Count(name => texts.Exists(text => name.StartsWith($"{text.Name}=", StringComparison.Ordinal)));
         used.RemoveAll(column => report.EmptyColumns.Contains(column.Name));
@@ -148,7 +151,5 @@ internal static class FitReport
 
     public static string Whole(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    public static string Number(double number) => number != 0 && Math.Abs(number) is < 1e-3 or >= 1e7
-        ? number.ToString("0.###e+0", CultureInfo.InvariantCulture)
-        : number.ToString("#,0.####", CultureInfo.InvariantCulture);
+    public static string Number(double number) => ModelMetric.Number(number);
 }

@@ -13,6 +13,7 @@ internal sealed class LearningCommand : Command
         Add(new ModelsCommand());
         Add(new PublishCommand());
         Add(new PredictCommand());
+        Add(new ScoreCommand());
         Add(new UseVersionCommand());
         Add(new DeleteModelCommand());
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Learning;
 
@@ -32,6 +33,8 @@ internal sealed class ModelsCommand : CliCommand
         table.AddColumn(PlainTable.Column("MODEL"));
         table.AddColumn(PlainTable.Column("PUBLISHED"));
         table.AddColumn(PlainTable.Column("SIZE", right: true));
+        foreach (var name in new[] { "TARGET", "SCORE", "SOURCE" })
+            table.AddColumn(PlainTable.Column(name));
         foreach (var model in models)
         {
             foreach (var version in model.Versions.Reverse())
@@ -44,6 +47,9 @@ internal sealed class ModelsCommand : CliCommand
                     version.Kind,
                     version.Published.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
                     ByteSize.Format(version.Bytes),
+                    FitReport.Short(version.Origin?.Target ?? ""),
+                    version.Origin is { } origin ? ModelMetric.Summary(origin.Scores, 1) : "",
+                    FitReport.Short(Path.GetFileName(version.Origin?.Source?.TrimEnd('/') ?? "")),
                 ]);
             }
         }

@@ -53,13 +53,16 @@ internal sealed class PipelineArguments(string exampleSettings)
 
     /// <summary>Saves and publishes the model, if the options ask for it.</summary>
     public async Task<PublishedModel?> KeepAsync(
-        CommandContext context, ClusterClient client, TrainedModel model, CancellationToken cancellationToken)
+        CommandContext context, ClusterClient client, TrainedModel model, ModelScore? score, CancellationToken cancellationToken)
     {
         if (context.Arguments.GetValue(_save) is { } file)
             await model.SaveOnnxAsync(file, cancellationToken);
 
-        return context.Arguments.GetValue(_publish) is { } publishAs
-            ? await client.Models.PublishAsync(publishAs, model, cancellationToken)
-            : null;
+        if (context.Arguments.GetValue(_publish) is not { } name)
+            return null;
+
+        var published = await client.Models.PublishScoredAsync(name, model, score, cancellationToken);
+        PublishCommand.Warn(context, published);
+        return published;
     }
 }

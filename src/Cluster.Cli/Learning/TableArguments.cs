@@ -135,6 +135,11 @@ internal sealed class TableArguments
         return table.Drop(context.Arguments.GetValue(_drop) ?? []);
     }
 
+    /// <summary>Reads rows to score from other files, with the same options.</summary>
+    public Task<LearningTable> ReadOtherAsync(
+        CommandContext context, ClusterLearning learning, string path, CancellationToken cancellationToken) => learning.ReadAsync(
+        InputPaths.Resolve([path], context.Terminal), OptionsOf(context.Arguments) with { UnclearAsStrings = true }, cancellationToken);
+
     /// <summary>Calls the reader for the selected source: a query, a table or files.</summary>
     public async Task<T> ReadAsync<TOptions, T>(
         CommandContext context, TOptions options, Func<SqlQuery, TOptions, CancellationToken, Task<T>> readQuery,

@@ -27,10 +27,11 @@ internal abstract class UnsupervisedCommand : CliCommand
         foreach (var warning in report.Warnings)
             context.WriteNote($"warning: {warning}");
 
-        var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
+        var published = await _pipeline.KeepAsync(context, connection.Client, model, null, cancellationToken);
         if (context.Json)
         {
-            var document = new UnsupervisedDocument(report.Rows, report.Rounds, report.KMeans, report.PCA, report.Warnings);
+            string[] warnings = [.. report.Warnings, .. PublishCommand.WarningsOf(published)];
+            var document = new UnsupervisedDocument(report.Rows, report.Rounds, report.KMeans, report.PCA, warnings);
             context.WriteDocument(document, CliJson.Documents.UnsupervisedDocument);
             return ExitCode.Ok;
         }

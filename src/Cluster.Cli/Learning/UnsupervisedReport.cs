@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Learning;
 using Spectre.Console;
 using static Cluster.Cli.Learning.FitReport;
@@ -26,6 +27,11 @@ internal static class UnsupervisedReport
             Write(terminal, "COMPONENT", ["(variance share)", .. pca.ExplainedVarianceRatio.Select(Number)], pca.Features, pca.Components);
     }
 
+    // Timestamps, for example, differ only in their last digits.
+    private static string Distinguished(double number, double spread) => spread > 0 && Math.Abs(number) > 100 * spread
+        ? number.ToString($"G{Math.Min(17, 4 + (int)Math.Log10(Math.Abs(number) / spread))}", CultureInfo.InvariantCulture)
+        : Number(number);
+
     private static void Write(
         Terminal terminal, string title, string[] firstRow, IReadOnlyList<string> features, IReadOnlyList<IReadOnlyList<double>> vectors)
     {
@@ -37,7 +43,7 @@ internal static class UnsupervisedReport
 
         table.AddTexts(firstRow[..(shown.Count + 1)]);
         foreach (var feature in Enumerable.Range(0, features.Count).OrderByDescending(Spread).Take(MaxFeatures).Order())
-            table.AddTexts([Short(features[feature]), .. shown.Select(vector => Number(vector[feature]))]);
+            table.AddTexts([Short(features[feature]), .. shown.Select(vector => Distinguished(vector[feature], Spread(feature)))]);
 
         console.Write(table);
         if (vectors.Count > shown.Count || features.Count > MaxFeatures)

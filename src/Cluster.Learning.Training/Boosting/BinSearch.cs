@@ -16,7 +16,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
     public const double MinHessian = 1e-3;
 
     /// <summary>A category that weighs less than this many average rows always goes right. Also smooths the others' sort keys.</summary>
-    private const double CategorySupport = 10;
+    public const double CategorySupport = 10;
 
     private readonly bool[] _hasMissing = Array.ConvertAll(root.Features, bins => bins[^1].Rows > 0);
     private readonly int[] _order = [.. Enumerable.Range(0, features.Length).OrderBy(feature => !features[feature].IsCategory)];
@@ -61,12 +61,13 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
     // With categories sorted by mean gradient, the best subset is a prefix or a suffix (Fisher, 1958).
     private void TryCategories(int feature, BinSums[] bins, Best best)
     {
+        var isPage = features[feature].Page is not null;
         var rowsPerHessian = best.All.Rows / (best.All.Hessian * units.Hessian);
         var (order, keys, count) = (new int[bins.Length], new double[bins.Length], 0);
         for (var bin = 0; bin < bins.Length; bin++)
         {
             var hessian = bins[bin].Hessian * units.Hessian;
-            if (!(hessian * rowsPerHessian >= CategorySupport))
+            if (!(hessian * rowsPerHessian >= CategorySupport) || (isPage && bin == FeatureBins.PageSize))
                 continue;
             keys[bin] = bins[bin].Gradient * units.Gradient / (hessian + CategorySupport);
             var place = count++;
@@ -74,9 +75,11 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
                 order[place] = order[place - 1];
             order[place] = bin;
         }
-        if (count < 2)
+        if (count < (isPage ? 1 : 2))
             return;
-        var (low, high) = (order[..((count + 1) / 2)], order[(count / 2 + 1)..count]);
+
+        // The categories of other pages always go right, so any part of a page may go left.
+        var (low, high) = isPage ? (order[..count], order[..count]) : (order[..((count + 1) / 2)], order[(count / 2 + 1)..count]);
         Array.Reverse(high);
         foreach (var end in (ReadOnlySpan<int[]>)[low, high])
         {

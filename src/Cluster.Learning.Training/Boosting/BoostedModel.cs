@@ -10,6 +10,9 @@ namespace Cluster.Learning.Training;
 /// <param name="Gain">How much the split improves the fit. A saved model does not keep it.</param>
 internal readonly record struct BoostedNode(double Value, int Left = 0, int Feature = 0, BinSet Bins = default, double Gain = 0)
 {
+    /// <summary>The category of bin 0 in a finished model. See <see cref="FeatureBins.Page"/>.</summary>
+    public int FirstCode { get; init; }
+
     public bool IsLeaf => Left == 0;
 
     public bool IsCategory => double.IsNaN(Value);
@@ -76,7 +79,7 @@ internal sealed record BoostedModel(BoostingLoss Loss, BoostedNode[][] Trees)
         {
             var value = values[spare[i - left] = rows[left] = rows[i]];
             left += double.IsNaN(value) ? bins.Bit(FeatureBins.Missing)
-                : node.IsCategory ? bins.Bit((byte)value)
+                : node.IsCategory ? (int)value - node.FirstCode is >= 0 and < FeatureBins.Missing and var bin ? bins.Bit((byte)bin) : 0
                 : Unsafe.BitCast<bool, byte>(value <= node.Value);
         }
         spare[..(rows.Length - left)].CopyTo(rows[left..]);

@@ -25,7 +25,9 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
     /// <summary>The validation loss of the baseline and after each iteration.</summary>
     public IReadOnlyList<double> Losses => _losses;
 
-    public BoostedModel Model => new(plan.Loss, [.. _trees]);
+    /// <summary>The trees so far. Their nodes refer to the columns of a block.</summary>
+    public BoostedModel Model => new(plan.Loss, [.. _trees.Select(tree => Array.ConvertAll(tree, node =>
+        node with { Feature = plan.Features[node.Feature].Column, FirstCode = plan.Features[node.Feature].Page ?? 0 }))]);
 
     public bool IsDone => Iterations == settings.MaxIter
         || (_losses.Count > settings.NIterNoChange

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>Everything that is fixed before the first tree grows.</summary>
@@ -9,7 +11,7 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
 {
     private const int MaxRowsWithoutStopping = 10_000;
     private const int SampleRows = 200_000;
-    private const int ValuesPerRound = 2_000_000;
+    private const int ValuesPerRound = 800_000;
 
     /// <summary>The largest hessian has at least 36 bits of precision. At this weight ratio, a typical row keeps 12.</summary>
     private const double MaxWeightRatio = 1e7;
@@ -37,15 +39,22 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
 
         // A drawn sample reflects the weights already.
         var sampleWeights = weights is null || train.Length > SampleRows ? null : Array.ConvertAll(sample, row => weights[row]);
-        var features = Array.ConvertAll(categories, count => FeatureBins.OfCategories(count ?? 0));
+        var features = Array.ConvertAll(categories, count => FeatureBins.PagesOf(count ?? 0));
         foreach (var some in Enumerable.Range(0, features.Length).Where(i => categories[i] is null).Chunk(ValuesPerRound / sample.Length))
         {
             var values = await read(new SampleColumnsPass(some, sample)).ConfigureAwait(false);
-            var found = Workers.Compute(some.Length, i => FeatureBins.OfNumbers(values.Join(i), sampleWeights, settings.MaxBins));
+            var found = Workers.Compute(some.Length, i =>
+            {
+                var buffer = ArrayPool<double>.Shared.Rent(sample.Length);
+                var bins = FeatureBins.OfNumbers(new(values.Join(i, buffer), 0, sample.Length), sampleWeights, settings.MaxBins);
+                ArrayPool<double>.Shared.Return(buffer);
+                return bins;
+            });
             foreach (var (feature, bins) in some.Zip(found))
-                features[feature] = bins;
+                features[feature] = [bins];
         }
-        return new BoostingPlan(loss, features, train.Length, validation);
+        var all = features.SelectMany((pages, column) => pages.Select(bins => bins with { Column = column }));
+        return new BoostingPlan(loss, [.. all], train.Length, validation);
     }
 
     private static RowSplit Split(BoostingSettings settings, int[] rows, double[] target, uint seed)
@@ -53,6 +62,8 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
         if (!(settings.EarlyStopping ?? rows.Length > MaxRowsWithoutStopping))
             return new RowSplit(rows, []);
         var classes = settings.IsClassifier ? Array.ConvertAll(rows, row => (int)target[row]) : null;
+        if (classes?.CountBy(number => number).FirstOrDefault(count => count.Value == 1) is { Value: 1 } single)
+            throw new SingleRowException(single.Key);
         try
         {
             var (train, test) = Splits.TrainTest(rows.Length, seed, settings.ValidationFraction, classes: classes);
@@ -91,4 +102,10 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
         var after = Comparer<double>.Create((end, drawn) => end / total <= drawn ? -1 : 1);
         return [.. Enumerable.Range(0, SampleRows).Select(_ => rows[~Array.BinarySearch(ends, random.NextDouble(), after)])];
     }
+}
+
+/// <summary>Thrown when early stopping cannot divide a class, because it has one row.</summary>
+internal sealed class SingleRowException(int number) : InvalidOperationException($"Class {number} has one row. Set EarlyStopping to false.")
+{
+    public int Number => number;
 }

@@ -33,7 +33,7 @@ internal sealed class BoostingShard
         foreach (var block in blocks)
         {
             foreach (var (feature, bins) in plan.Features.Index())
-                bins.Map(block.Columns[feature], columns[feature].AsSpan(start));
+                bins.Map(block.Columns[bins.Column], columns[feature].AsSpan(start));
             block.Weights?.CopyTo(_weights ??= new double[rows], start);
             var next = Array.BinarySearch(plan.Validation, (int)block.FirstRow);
             next = next < 0 ? ~next : next;

@@ -13,8 +13,9 @@ internal sealed record TargetColumnsPass : ColumnsPass
     {
         if (block.Rows > 0)
         {
-            var range = TableRange.Of(block);
-            (range with { Columns = [.. range.Columns.Select(column => column with { FirstMissing = long.MaxValue })] }).CheckAll();
+            // Features may be missing or infinite.
+            var target = ColumnRange.Of(block.Target, block.FirstRow);
+            new TableRange(block.Rows, [.. block.Columns.Select(_ => ColumnRange.One)], target).CheckAll();
         }
         return new([new ColumnPiece(block.FirstRow, block.Weights is { } weights ? [block.Target, weights] : [block.Target])]);
     }
@@ -25,13 +26,15 @@ internal sealed record TargetColumnsPass : ColumnsPass
 /// <param name="Rows">The rows, ascending. A row may occur several times.</param>
 internal sealed record SampleColumnsPass(int[] Features, int[] Rows) : ColumnsPass
 {
-    protected override ColumnPieces ComputeBlock(FeatureBlock block)
-    {
-        var rows = Rows[Before(block.FirstRow)..Before(block.FirstRow + block.Rows)];
-        var columns = Features.Select(feature => block.Columns[feature])
-            .Select(column => Array.ConvertAll(rows, row => column[row - block.FirstRow]));
-        return new([new ColumnPiece(block.FirstRow, [.. columns])]);
-    }
+    /// <summary>Larger arrays would remain on the large object heap for most of the training.</summary>
+    private const int PieceRows = 8192;
+
+    protected override ColumnPieces ComputeBlock(FeatureBlock block) => new(
+    [
+        .. Rows[Before(block.FirstRow)..Before(block.FirstRow + block.Rows)].Chunk(PieceRows).Select(rows => new ColumnPiece(
+            block.FirstRow,
+            [.. Features.Select(i => block.Columns[i]).Select(column => Array.ConvertAll(rows, row => column[row - block.FirstRow]))])),
+    ]);
 
     private int Before(long row) => ~Array.BinarySearch(Rows, (int)row, Comparer<int>.Create((one, other) => one < other ? -1 : 1));
 }
@@ -48,6 +51,16 @@ internal sealed record ColumnPieces(List<ColumnPiece> Pieces) : Partial
         return this;
     }
 
-    /// <summary>A copy of one column, in the order of the table.</summary>
-    public double[] Join(int column) => Pieces.OrderBy(piece => piece.FirstRow).SelectMany(piece => piece.Columns[column]).ToArray();
+    /// <summary>Copies one column in the order of the table, to a new array or to the start of a buffer.</summary>
+    public double[] Join(int column, double[]? buffer = null)
+    {
+        var (joined, start) = (buffer ?? new double[Pieces.Sum(piece => piece.Columns[column].Length)], 0);
+        foreach (var values in Pieces.OrderBy(piece => piece.FirstRow).Select(piece => piece.Columns[column]))
+        {
+            values.CopyTo(joined, start);
+            start += values.Length;
+        }
+
+        return joined;
+    }
 }

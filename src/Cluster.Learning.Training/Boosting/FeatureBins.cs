@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -11,6 +12,15 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     /// <summary>The bin of missing values.</summary>
     public const int Missing = 255;
 
+    /// <summary>The categories in a page. This is also the page's bin for the categories of all other pages.</summary>
+    public const int PageSize = Missing - 1;
+
+    /// <summary>The index of the block's column that has the values.</summary>
+    public int Column { get; init; }
+
+    /// <summary>A column with more categories than bins has a feature for each page of them. This is the first code of the page.</summary>
+    public int? Page { get; init; }
+
     /// <summary>The number of bins, without that of missing values.</summary>
     public int Count => Edges.Length + 1;
 
@@ -18,22 +28,31 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     public static FeatureBins OfCategories(int count) =>
         new([.. Enumerable.Range(0, count).SkipLast(1).Select(code => (double)code)], IsCategory: true);
 
+    /// <summary>The features of a column of categories.</summary>
+    public static IEnumerable<FeatureBins> PagesOf(int categories) => categories <= Missing
+        ? [OfCategories(categories)]
+        : Enumerable.Sequence(0, categories - 1, PageSize).Select(first => OfCategories(Missing) with { Page = first });
+
     /// <summary>One bin for each value if there are few, and quantiles otherwise. Overwrites <paramref name="sample"/>.</summary>
-    public static FeatureBins OfNumbers(double[] sample, double[]? weights, int max)
+    public static FeatureBins OfNumbers(ArraySegment<double> sample, double[]? weights, int max)
     {
+        // An edge between a number and infinity must be finite.
+        foreach (ref var value in sample.AsSpan())
+            value = Math.Clamp(value, double.MinValue, double.MaxValue);
         if (weights is null)
         {
             Sort(sample);
         }
         else
         {
-            for (var row = 0; row < sample.Length; row++)
+            for (var row = 0; row < sample.Count; row++)
                 sample[row] = weights[row] > 0 ? sample[row] : double.NaN;
-            Array.Sort(sample, weights = [.. weights]);
+            weights = [.. weights];
+            sample.AsSpan().Sort(weights.AsSpan());
         }
 
         var missing = sample.TakeWhile(double.IsNaN).Count();
-        var values = missing == 0 ? sample : sample[missing..];
+        var values = sample[missing..];
         double[] distinct = [.. values.Distinct().Take(max + 1)];
         var shares = Enumerable.Range(1, max - 1).Select(bin => bin * (100.0 / max) / 100);
         var edges = distinct.Length <= max ? distinct.Zip(distinct.Skip(1), Middle)
@@ -46,6 +65,13 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Map(ReadOnlySpan<double> values, Span<byte> bins)
     {
+        if (Page is { } first)
+        {
+            for (var row = 0; row < values.Length; row++)
+                bins[row] = (byte)(double.IsNaN(values[row]) ? Missing : Math.Min((uint)((int)values[row] - first), PageSize));
+            return;
+        }
+
         Span<double> edges = stackalloc double[Missing];
         edges.Fill(double.PositiveInfinity);
         Edges.CopyTo(edges);
@@ -65,7 +91,8 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void Sort(Span<double> values)
     {
-        Span<long> keys = MemoryMarshal.Cast<double, long>(values), spare = new long[values.Length];
+        var rented = ArrayPool<long>.Shared.Rent(values.Length);
+        Span<long> keys = MemoryMarshal.Cast<double, long>(values), spare = rented.AsSpan(0, values.Length);
         for (var i = 0; i < keys.Length; i++)
             keys[i] = double.IsNaN(values[i]) ? 0 : keys[i] ^ (keys[i] >> 63 | long.MinValue);
         for (var shift = 0; shift < 64; shift += 16)
@@ -75,6 +102,7 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
         }
         foreach (ref var key in keys)
             key ^= ~key >> 63 | long.MinValue;
+        ArrayPool<long>.Shared.Return(rented);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -92,21 +120,21 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     private static double Middle(double low, double high) => low / 2 + high / 2;
 
     // NumPy's method "averaged_inverted_cdf", with its rounding.
-    private static double Quantile(double[] sorted, double share)
+    private static double Quantile(ArraySegment<double> sorted, double share)
     {
-        var place = sorted.Length * share - 1;
+        var place = sorted.Count * share - 1;
         var (low, high) = (sorted[(int)place], sorted[(int)place + 1]);
         return double.IsInteger(place) ? high - (high / 2 - low / 2) : high;
     }
 
-    private static IEnumerable<double> Quantiles(double[] sorted, double[] weights, IEnumerable<double> shares)
+    private static IEnumerable<double> Quantiles(ArraySegment<double> sorted, double[] weights, IEnumerable<double> shares)
     {
         var (total, below, row) = (weights.Sum(), weights[0], 0);
         foreach (var share in shares)
         {
             while (below < share * total)
                 below += weights[++row];
-            var isInside = below - share * total > BoostingLoss.Epsilon || row == sorted.Length - 1;
+            var isInside = below - share * total > BoostingLoss.Epsilon || row == sorted.Count - 1;
             yield return isInside ? sorted[row] : Middle(sorted[row], sorted[row + 1]);
         }
     }

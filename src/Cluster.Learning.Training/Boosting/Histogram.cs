@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -40,6 +41,25 @@ internal readonly record struct GradientUnits(double Gradient, double Hessian, i
 /// <summary>The sums of a node's rows by feature and bin. A feature's last entry is that of missing values.</summary>
 internal sealed record Histogram(BinSums[][] Features)
 {
+    private const int FullLength = FeatureBins.Missing + 1;
+
+    // A training would otherwise leave hundreds of megabytes of these arrays to the garbage collector. The pool keeps at most 12 MB.
+    private static readonly ArrayPool<BinSums> Pool = ArrayPool<BinSums>.Create(FullLength, 2048);
+
+    public static BinSums[] EmptySums(FeatureBins feature)
+    {
+        var sums = feature.Count + 1 == FullLength ? Pool.Rent(FullLength) : new BinSums[feature.Count + 1];
+        Array.Clear(sums);
+        return sums;
+    }
+
+    /// <summary>Lets later histograms reuse the memory of this one, which must not be read again.</summary>
+    public void Release()
+    {
+        foreach (var sums in Features.Where(sums => sums.Length == FullLength))
+            Pool.Return(sums);
+    }
+
     public void Add(Histogram other) => Add(other, 0);
 
     public void Subtract(Histogram other) => Add(other, -1);

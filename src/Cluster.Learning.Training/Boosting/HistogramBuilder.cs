@@ -28,7 +28,7 @@ internal sealed class HistogramBuilder
 
     public Histogram Build(ReadOnlySpan<int> rows, RowGradient[] gradients, GradientUnits units)
     {
-        var histogram = Array.ConvertAll(_features, feature => new BinSums[feature.Count + 1]);
+        var histogram = Array.ConvertAll(_features, Histogram.EmptySums);
         for (var first = 0; first < histogram.Length; first += PanelWidth)
         {
             var width = Math.Min(PanelWidth, histogram.Length - first);

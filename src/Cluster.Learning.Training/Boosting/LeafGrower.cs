@@ -11,6 +11,7 @@ internal sealed class LeafGrower(
     private const int BytesPerRound = 4 << 20;
 
     private readonly List<BoostedNode> _draft = [default];
+    private readonly List<Histogram> _built = [];
 
     public async Task<BoostedNode[]> GrowAsync()
     {
@@ -37,6 +38,8 @@ internal sealed class LeafGrower(
                 tree.Add(new BoostedNode(search.Value(child.Sums) * settings.LearningRate));
             }
         }
+        all.Release();
+        _built.ForEach(histogram => histogram.Release());
         return [.. tree];
     }
 
@@ -77,6 +80,7 @@ internal sealed class LeafGrower(
             return;
 
         var built = await build(new WantedNodes([.. _draft], [.. wanted.Select(pair => pair.Small.Node)], units)).ConfigureAwait(false);
+        _built.AddRange(built);
         foreach (var ((parent, small, large), histogram) in wanted.Zip(built))
         {
             parent.Subtract(histogram);

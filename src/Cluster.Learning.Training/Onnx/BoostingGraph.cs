@@ -14,9 +14,11 @@ internal static class BoostingGraph
     public const int MinNodeBytes = 28;
 
     /// <summary>Adds the trees. The output is each row's predicted value, or its score for each class.</summary>
-    public static string Add(OnnxGraph graph, string features, BoostedModel model)
+    public static string Add(OnnxGraph graph, string features, BoostedModel model, bool hasPages = false)
     {
-        var nodes = model.Trees.SelectMany(Flatten).ToList();
+        // Earlier versions, which read models without pages, expect the number of the bin of missing values.
+        var noCode = hasPages ? -1 : FeatureBins.Missing;
+        var nodes = model.Trees.SelectMany((tree, number) => Flatten(tree, number, noCode)).ToList();
         var leaves = nodes.FindAll(node => node.Left == 0);
         var scores = model.Loss.Baseline.Length;
         var sums = graph.AddLearned(
@@ -43,7 +45,7 @@ internal static class BoostingGraph
     }
 
     /// <summary>Reads the trees of a file.</summary>
-    public static BoostedModel Read(OnnxFile file, BoostingLoss loss, Func<int, bool> isCategory)
+    public static BoostedModel Read(OnnxFile file, BoostingLoss loss, Func<int, int?> categoriesOf)
     {
         var (features, left, right) = (Column("featureids"), Column("truenodeids"), Column("falsenodeids"));
         var (missing, values) = (Column("missing_value_tracks_true"), file.AttributeDoubles("nodes_values_as_tensor"));
@@ -62,12 +64,15 @@ internal static class BoostingGraph
             if (left[node] == 0)
                 return new BoostedNode(values[node]);
             var bins = BinSet.Of(missing[node] == 0 ? [] : [FeatureBins.Missing]);
-            if (!isCategory(features[node]))
+            if (categoriesOf(features[node]) is not { } categories)
                 return new BoostedNode(values[node], After(node, left) - start, features[node], bins);
-            var test = node;
-            for (; right[test] != left[node] + 1; test = After(test, right))
-                bins = bins.With(-(int)values[test]);
-            return new BoostedNode(double.NaN, After(node, left) - start, features[node], bins.With(-(int)values[test]));
+            var first = categories > FeatureBins.Missing ? -(int)values[node] / FeatureBins.PageSize * FeatureBins.PageSize : 0;
+            for (var test = node; ; test = After(test, right))
+            {
+                bins = values[test] > 0 ? bins : bins.With(-(int)values[test] - first);
+                if (right[test] == left[node] + 1)
+                    return new BoostedNode(double.NaN, After(node, left) - start, features[node], bins) { FirstCode = first };
+            }
         }
 
         // A link backwards could form a cycle.
@@ -76,7 +81,7 @@ internal static class BoostingGraph
             : throw new InvalidDataException("Its trees were changed since it was saved.");
     }
 
-    private static List<Node> Flatten(BoostedNode[] tree, int number)
+    private static List<Node> Flatten(BoostedNode[] tree, int number, int noCode)
     {
         List<Node> nodes =
         [
@@ -86,9 +91,9 @@ internal static class BoostingGraph
         ];
         foreach (var split in nodes.FindAll(node => node.IsCategory))
         {
-            // If only missing values go left, the test is for the number of their bin, which no category has.
+            // If only missing values go left, the test is for a code that no category has.
             var codes = Enumerable.Range(0, FeatureBins.Missing).Where(code => tree[split.Number].Bins.Bit((byte)code) == 1)
-                .DefaultIfEmpty(FeatureBins.Missing).ToList();
+                .Select(code => code + tree[split.Number].FirstCode).DefaultIfEmpty(noCode).ToList();
             var last = split.Number;
             nodes[last] = split with { Value = -codes[0] };
             foreach (var code in codes.Skip(1))

@@ -17,6 +17,7 @@ internal sealed class OnnxGraph
 {
     private const int Input = 11;
     private const int Output = 12;
+    private const int ValueInfo = 13;
     private const string RuntimeDomain = "com.microsoft";
 
     private readonly ProtoWriter _graph = new ProtoWriter().Text(2, "model");
@@ -103,6 +104,9 @@ internal sealed class OnnxGraph
             OnnxAttribute.Of("tokenexp", pattern), OnnxAttribute.Of("pad_value", ""), OnnxAttribute.Of("mark", 0),
             OnnxAttribute.Of("mincharnum", 1),
         ]);
+        // ONNX's own checker does not know this operator, and crashes on some that take a value without a type.
+        var type = new ProtoWriter().Message(1, new ProtoWriter().Number(1, (long)OnnxType.Text));
+        _graph.Message(ValueInfo, new ProtoWriter().Text(1, name).Message(2, type));
         return name;
     }
 

@@ -6,8 +6,8 @@ namespace Cluster.Learning.Onnx;
 /// <summary>Writes a <see cref="Vocabulary"/> as ONNX operators, following the rules of <see cref="WordReader"/>.</summary>
 internal static class TextGraph
 {
-    /// <summary>Occurs in no term.</summary>
-    private const string Unknown = "?";
+    /// <summary>Is neither a part of a word nor a character.</summary>
+    private const string Unknown = "??";
 
     private const int ExactCounts = 4096;
 
@@ -18,13 +18,12 @@ internal static class TextGraph
     public static string Add(OnnxGraph graph, string texts, Vocabulary vocabulary)
     {
         var rules = vocabulary.Rules;
-        var terms = Array.ConvertAll(vocabulary.Terms, term => term.Split(' '));
-
-        // The second branch takes the words that end in a dotted capital I. RE2 subtracts from a class by a double negation.
-        var pattern = rules.Lowercase ? @"(?:[^\PLİ]|[\pN_]){2,}|(?:[^\PLİ]|[\pN_])+İ" : @"[\pL\pN_]{2,}";
-        var words = Pad(graph, graph.AddTokenizer(Flatten(graph, texts), pattern));
+        var terms = Array.ConvertAll(
+            vocabulary.Terms, term => rules.ByCharacter ? [.. term.EnumerateRunes().Select(letter => $"{letter}")] : term.Split(' '));
+        var words = rules.ByCharacter ? Characters(graph, texts) : Words(graph, texts, rules.Lowercase);
+        HashSet<string> known = [.. terms.SelectMany(term => term)];
         if (rules.Lowercase)
-            words = Lower(graph, words, [.. terms.SelectMany(term => term)]);
+            words = rules.ByCharacter ? LowerLetters(graph, words, known) : Lower(graph, words, known);
 
         var values = graph.Cast(Count(graph, words, terms, rules), OnnxType.Double);
         var one = graph.AddConstant([1.0]);
@@ -42,6 +41,18 @@ internal static class TextGraph
 
         // A text with any known term has a length of at least 1, and the others must not be divided by 0.
         return graph.Add("Div", [values, graph.Add("Max", [rules.Norm == RowNorm.L2 ? graph.Add("Sqrt", [sum]) : sum, one])]);
+    }
+
+    // The second branch takes the words that end in a dotted capital I. RE2 subtracts from a class by a double negation.
+    private static string Words(OnnxGraph graph, string texts, bool lowercase) => Pad(
+        graph, graph.AddTokenizer(Flatten(graph, texts), lowercase ? @"(?:[^\PLİ]|[\pN_]){2,}|(?:[^\PLİ]|[\pN_])+İ" : @"[\pL\pN_]{2,}"));
+
+    private static string Characters(OnnxGraph graph, string texts)
+    {
+        const string spaces = @"[\t-\r\x1c-\x1f\x85\pZ]{2,}";
+        var characters = Pad(graph, graph.AddTokenizer(Flatten(graph, texts), $"{spaces}|(?s:.)"));
+        var areSpaces = graph.Add("RegexFullMatch", [characters], OnnxAttribute.Of("pattern", spaces));
+        return graph.Add("Where", [areSpaces, graph.AddConstant([" "]), characters]);
     }
 
     // A runtime's logarithm can differ from ours in the last bit, so it is used only for counts beyond a lookup table.
@@ -74,11 +85,7 @@ internal static class TextGraph
         var withNext = graph.Add("StringConcat", [letters, Slice(graph, Pad(graph, letters), 1, long.MaxValue, 1)]);
         letters = graph.Add("Where", [graph.Add("Equal", [withNext, graph.AddConstant(["Σ"])]), graph.AddConstant(["ς"]), letters]);
 
-        Rune[] alphabet = [.. known.SelectMany(word => word.EnumerateRunes()).Distinct().Order().SelectMany(x => Capitals[x].Prepend(x))];
-        letters = graph.AddLearned(
-            "LabelEncoder", letters, 1, OnnxAttribute.Of("default_string", Unknown),
-            OnnxAttribute.Of("keys_strings", alphabet.Select(letter => letter.ToString()).Append("")),
-            OnnxAttribute.Of("values_strings", alphabet.Select(letter => WordReader.Lower(letter).ToString()).Append("")));
+        letters = LowerLetters(graph, letters, known);
 
         // Each step joins neighbors. A word that is still in pieces at the end begins with a piece longer than any known word.
         for (var longest = known.Max(word => word.Length); longest > 0; longest /= 2)
@@ -87,6 +94,15 @@ internal static class TextGraph
                 "StringConcat", [Slice(graph, letters, 0, long.MaxValue, 2), Slice(graph, Pad(graph, letters), 1, long.MaxValue, 2)]);
         }
         return graph.Add("Reshape", [graph.Add("Gather", [Slice(graph, letters, 0, 1, 1), distinct[2]]), graph.Add("Shape", [words])]);
+    }
+
+    private static string LowerLetters(OnnxGraph graph, string letters, HashSet<string> known)
+    {
+        Rune[] alphabet = [.. known.SelectMany(word => word.EnumerateRunes()).Distinct().Order().SelectMany(x => Capitals[x].Prepend(x))];
+        return graph.AddLearned(
+            "LabelEncoder", letters, 1, OnnxAttribute.Of("default_string", Unknown),
+            OnnxAttribute.Of("keys_strings", alphabet.Select(letter => letter.ToString()).Append("")),
+            OnnxAttribute.Of("values_strings", alphabet.Select(letter => WordReader.Lower(letter).ToString()).Append("")));
     }
 
     // Appends an empty string to each row.

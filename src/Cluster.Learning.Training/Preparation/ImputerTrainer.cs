@@ -83,5 +83,8 @@ internal sealed record FittedImputer(double[] Values) : Transformer
 
     /// <inheritdoc/>
     protected override double[][] TransformColumns(double[][] columns, long firstRow) =>
-        [.. columns.Select((column, i) => Array.ConvertAll(column, value => double.IsNaN(value) ? Values[i] : value))];
+    [
+        .. columns.Select((column, i) =>
+            double.IsNaN(Lanes.Largest(column)) ? Array.ConvertAll(column, value => double.IsNaN(value) ? Values[i] : value) : column),
+    ];
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>
@@ -8,6 +10,9 @@ internal sealed record OneHotTrainer
 {
     /// <summary>A column with more distinct values than this is numeric rather than categorical.</summary>
     public const int MaxCategories = 10_000;
+
+    /// <summary>Each page of categories costs boosting as much time as another column.</summary>
+    public const int MaxOrdinals = 100 * FeatureBins.PageSize;
 
     /// <summary>Whether a value not seen in training is encoded as all zeros. By default it is an error.</summary>
     public bool IgnoreUnknown { get; init; }
@@ -35,6 +40,9 @@ internal sealed record OneHotTrainer
 
         protected override TrainingStep<FittedEncoder> Next(ValueCounts merged)
         {
+            if (IsOrdinal)
+                return new Trained<FittedEncoder>(new FittedEncoder([.. merged.Columns.Select(Frequent)], IgnoreUnknown, IsOrdinal));
+
             var large = Array.FindIndex(merged.Columns, counts => counts.Count > MaxCategories);
             if (large >= 0)
             {
@@ -43,17 +51,39 @@ internal sealed record OneHotTrainer
                     + $"one-hot encoding takes at most {MaxCategories}.");
             }
             return new Trained<FittedEncoder>(
-                new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown, IsOrdinal));
+                new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown));
+        }
+
+        // No tree can split a rare category off, so a column that needs pages leaves them out. Frequent ones share a page, where
+        // one split can move many of them.
+        private static double[] Frequent(Dictionary<double, long> counts)
+        {
+            double[] codes =
+            [
+                .. counts.Where(count => counts.Count <= FeatureBins.Missing || count.Value >= BinSearch.CategorySupport)
+                    .OrderByDescending(count => count.Value).ThenBy(count => count.Key).Take(MaxOrdinals).Select(count => count.Key),
+            ];
+            return codes.Length <= FeatureBins.Missing ? [.. codes.Order()] : codes;
         }
     }
 }
 
-/// <summary>Makes a column for each of <paramref name="Categories"/>, which are ascending in each column.</summary>
+/// <summary>Makes a column for each of <paramref name="Categories"/>, which are ascending unless they need pages.</summary>
 /// <remarks>If <paramref name="IsOrdinal"/> is set, it instead replaces each value with its category index, or with NaN.</remarks>
 internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, bool IsOrdinal = false) : Transformer
 {
+    // Not a field, which would be sent to other silos.
+    private static readonly ConditionalWeakTable<double[], Dictionary<double, double>> Places = [];
+
     /// <summary>Describes how an unknown category is treated, for messages.</summary>
     public string Unknown => IsOrdinal ? "a missing value" : "none of the known categories";
+
+    /// <summary>Whether boosting divides a column into pages. See <see cref="FeatureBins.Page"/>.</summary>
+    public bool HasPages => IsOrdinal && Array.Exists(Categories, known => known.Length > FeatureBins.Missing);
+
+    /// <summary>Says why a category is unknown, given how many the training table had.</summary>
+    public string WhyUnknown(int categories) =>
+        IsOrdinal && categories > FeatureBins.Missing ? "was rare or did not occur" : "did not occur";
 
     /// <inheritdoc/>
     protected override int Inputs => Categories.Length;
@@ -63,8 +93,9 @@ internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, 
     {
         if (IsOrdinal)
         {
-            return [.. columns.Zip(Categories, (values, known) =>
-                Array.ConvertAll(values, value => Array.BinarySearch(known, value) is >= 0 and var place ? place : double.NaN))];
+            var places = Categories.Select(
+                codes => Places.GetValue(codes, static all => all.Index().ToDictionary(code => code.Item, code => (double)code.Index)));
+            return [.. columns.Zip(places, (values, known) => Array.ConvertAll(values, code => known.GetValueOrDefault(code, double.NaN)))];
         }
 
         var encoded = new List<double[]>();

@@ -23,6 +23,16 @@ internal sealed partial class CategoryMatch
     public int IndexOf(string text) =>
         _exact.TryGetValue(text, out var index) || (Meaning(text) is { } meaning && _meant.TryGetValue(meaning, out index)) ? index : -1;
 
+    /// <summary>The usual other spellings that match a category, for a runtime that compares strings exactly.</summary>
+    public IEnumerable<string> OtherSpellings() => _meant.Where(meant => meant.Value >= 0)
+        .SelectMany(IEnumerable<string> (meant) => meant.Key switch
+        {
+            true => ["true", "True", "TRUE"],
+            false => ["false", "False", "FALSE"],
+            var digits => [$"{digits}", $"{digits}.0"],
+        })
+        .Where(text => !_exact.ContainsKey(text));
+
     // Only integers are compared numerically, and by their digits: versions 1.10 and 1.1 differ, and a double would merge long IDs.
     private static object? Meaning(string text) =>
         bool.TryParse(text, out var truth) ? truth

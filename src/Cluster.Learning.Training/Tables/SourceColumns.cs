@@ -96,10 +96,7 @@ internal sealed class SourceColumns
         if (_settings.Texts.Contains(name))
             return new SourceColumn(name, SourceColumnKind.Text, profile.Missing, [], profile.Values?.Count) { IsFreeText = true };
         if (_settings.Categories?.Contains(name) == true)
-        {
-            return profile.Values is not null ? Categories(name, profile) : throw new TableException(
-                $"Column '{name}' has more than {ColumnProfile.MaxCategories:N0} different values, too many for categories.");
-        }
+            return Categories(name, profile);
 
         var all = Merge(_surveys.Select(file => file[index]));
         if (FindDoubt(index, all) is var (doubt, path))
@@ -111,8 +108,8 @@ internal sealed class SourceColumns
             if (!isId)
                 return Numbers(null);
             return profile.Values is not null ? Categories(name, profile) : Numbers(
-                $"Column '{name}' looks like ids, with leading zeros or very many digits. It has too many for categories, "
-                + "and is read as numbers. Drop it unless it is a quantity.");
+                $"Column '{name}' looks like ids, with leading zeros or very many digits. It has over 1,000 values, "
+                + $"and is read as numbers. Unless it is a quantity, drop it, or use boosting and {AsCategories}.");
         }
 
         if (all.Dates > 0 && all.NoDate is null)

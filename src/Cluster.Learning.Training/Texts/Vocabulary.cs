@@ -14,7 +14,11 @@ internal enum RowNorm
 /// <summary>How a text becomes terms and weights. The names are stored in model files.</summary>
 internal sealed record TermRules(
     bool Lowercase = true, int FewestWords = 1, int MostWords = 1, bool Binary = false, bool SublinearTf = false,
-    RowNorm Norm = RowNorm.L2);
+    RowNorm Norm = RowNorm.L2)
+{
+    /// <summary>Whether each character counts as a word.</summary>
+    public bool ByCharacter { get; init; }
+}
 
 /// <summary>The terms of a text column, which are its features. The names are stored in model files.</summary>
 /// <param name="Rules">How terms are found and weighted.</param>
@@ -30,7 +34,7 @@ internal sealed record Vocabulary(TermRules Rules, string[] Terms, double[] Idf)
     {
         var places = Places.GetValue(Terms, static terms => terms.Index().ToDictionary(term => term.Item, term => term.Index))
             .GetAlternateLookup<ReadOnlySpan<char>>();
-        var (reader, starts) = (new WordReader(Rules.Lowercase), new int[texts.Length + 1]);
+        var (reader, starts) = (new WordReader(Rules), new int[texts.Length + 1]);
         var (found, indices, values) = (new List<int>(), new List<int>(), new List<double>());
         for (var row = 0; row < texts.Length; row++)
         {

@@ -22,7 +22,7 @@ internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Voc
 
     protected override TermCounts ComputeBlock(FeatureBlock block)
     {
-        var (texts, reader, counts) = (block.ReadTexts!(), new WordReader(Rules.Lowercase), new TermCounts(block.Rows, []));
+        var (texts, reader, counts) = (block.ReadTexts!(), new WordReader(Rules), new TermCounts(block.Rows, []));
         var terms = counts.Terms.GetAlternateLookup<ReadOnlySpan<char>>();
         for (var row = 0; row < texts.Length; row++)
         {
@@ -45,7 +45,8 @@ internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Voc
         if (merged.Terms.Count == 0)
         {
             throw new TableException(
-                $"Column '{Column}' has no terms in the training rows: a word needs at least two letters or digits. Drop the column.");
+                $"Column '{Column}' has no terms in the training rows: a word needs at least two letters or digits. "
+                + "Drop the column, or set the Analyzer of the TfidfVectorizer to Char.");
         }
         var (min, max) = (Texts(MinDf), Texts(MaxDf));
         var kept = merged.Terms.Where(term => term.Value.Texts >= min && term.Value.Texts <= max).ToArray();

@@ -19,6 +19,7 @@ public sealed class ClusterModels
 {
     /// <summary>The row limit per call.</summary>
     private const int MaxRows = 100_000;
+    private const int MaxScored = 10;
 
     private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
 
@@ -35,10 +36,18 @@ public sealed class ClusterModels
     /// <param name="model">The model to publish.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public Task<PublishedModel> PublishAsync(string name, TrainedModel model, CancellationToken cancellationToken = default)
+    public Task<PublishedModel> PublishAsync(string name, TrainedModel model, CancellationToken cancellationToken = default) =>
+        PublishScoredAsync(name, model, null, cancellationToken);
+
+    /// <summary>
+    /// Publishes a trained model, and records its score on held-out rows in <see cref="ModelVersion.Origin"/>. See
+    /// <see cref="PublishAsync(string, TrainedModel, CancellationToken)"/>.
+    /// </summary>
+    public Task<PublishedModel> PublishScoredAsync(
+        string name, TrainedModel model, ModelScore? score, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(model);
-        return PublishAsync(name, model.Bytes, null, cancellationToken);
+        return UploadAsync(name, model.Bytes, new OnnxOptions(), model.Source, score, cancellationToken);
     }
 
     /// <summary>
@@ -69,19 +78,40 @@ public sealed class ClusterModels
     /// Publishes the contents of an ONNX file. See <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>.
     /// </summary>
     public async Task<PublishedModel> PublishAsync(
-        string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
+        string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default) =>
+        await UploadAsync(name, onnx, options ?? new OnnxOptions(), null, null, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Scores the served version of a model and its ten newest ones on a table. The result has the newest first.</summary>
+    /// <param name="name">The name of the model.</param>
+    /// <param name="table">Rows with the inputs and the target. Those without a target are left out, unless the table is split.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="ModelNotFoundException">No model has this name.</exception>
+    /// <exception cref="LearningFailedException">No version can be scored on the table.</exception>
+    public async Task<IReadOnlyList<VersionScore>> ScoreAsync(
+        string name, LearningTable table, CancellationToken cancellationToken = default)
     {
-        ModelNames.ThrowIfInvalid(name);
-        var size = MessageLimit.Of(_grains).PieceBytes;
-        var upload = new ModelUpload(Guid.NewGuid(), (int)((onnx.Length + size - 1L) / size), onnx.Length, options ?? new OnnxOptions());
-        await Catalog.BeginAsync(upload, cancellationToken).ConfigureAwait(false);
-        for (var piece = 0; piece < upload.Pieces; piece++)
+        ArgumentNullException.ThrowIfNull(table);
+        var rows = table.Selected.Require("scores of published versions", revision: 2);
+        var served = (await FindAsync(name, cancellationToken).ConfigureAwait(false)).Number;
+        var model = (await ListAsync(cancellationToken).ConfigureAwait(false)).FirstOrDefault(other => other.Name == name)
+            ?? throw new ModelNotFoundException($"The model '{name}' was deleted.");
+        var scores = new List<VersionScore>();
+        foreach (var version in model.Versions.Reverse().Where((version, age) => age < MaxScored || version.Number == served))
         {
-            var bytes = Pieces.At(onnx.Span, piece * size, size);
-            await _grains.GetGrain<IModelPieceGrain>(upload.KeyOf(piece)).WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                var file = await Catalog.FindFileAsync(name, version.Number, cancellationToken).ConfigureAwait(false);
+                var task = new ScoreVersionTask(rows, file);
+                var result = await table.Work.RunAsync<ScoreResult>(task, null, cancellationToken).ConfigureAwait(false);
+                scores.Add(new(version, version.Number == served, result.Score, null));
+            }
+            catch (LearningFailedException e)
+            {
+                scores.Add(new(version, version.Number == served, null, e.Message));
+            }
         }
 
-        return await Catalog.PublishAsync(name, upload, cancellationToken).ConfigureAwait(false);
+        return scores.Exists(score => score.Error is null) ? scores : throw new LearningFailedException(scores[0].Error!);
     }
 
     /// <summary>Makes a prediction for one row.</summary>
@@ -157,5 +187,25 @@ public sealed class ClusterModels
     {
         ModelNames.ThrowIfInvalid(name);
         return Catalog.FindAsync(name, cancellationToken);
+    }
+
+    private async Task<PublishedModel> UploadAsync(
+        string name, ReadOnlyMemory<byte> onnx, OnnxOptions options, string? source, ModelScore? score, CancellationToken cancellationToken)
+    {
+        ModelNames.ThrowIfInvalid(name);
+        var size = MessageLimit.Of(_grains).PieceBytes;
+        var upload = new ModelUpload(Guid.NewGuid(), (int)((onnx.Length + size - 1L) / size), onnx.Length, options)
+        {
+            Source = source,
+            Scores = score?.ToMetrics(),
+        };
+        await Catalog.BeginAsync(upload, cancellationToken).ConfigureAwait(false);
+        for (var piece = 0; piece < upload.Pieces; piece++)
+        {
+            var bytes = Pieces.At(onnx.Span, piece * size, size);
+            await _grains.GetGrain<IModelPieceGrain>(upload.KeyOf(piece)).WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
+        }
+
+        return await Catalog.PublishAsync(name, upload, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -66,19 +66,20 @@ public abstract record Estimator : PipelineStep
     {
         ArgumentNullException.ThrowIfNull(table);
         var parts = table.Folds(folds, IsClassifier ? table.Schema.Find(target).Name : null);
-        var fixedState = WithRandomState((uint)Random.Shared.Next());
-        var scores = new double[folds];
-        // Run folds concurrently, because small tables are limited by message latency rather than CPU.
-        await Parallel.ForEachAsync(
-            Enumerable.Range(0, folds),
-            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellationToken },
-            async (fold, token) =>
-            {
-                var model = await fixedState.FitAsync(parts[fold].Train, target, null, token).ConfigureAwait(false);
-                var task = new ScoreTask(parts[fold].Test.Selected, model.Bytes);
-                scores[fold] = (await table.Work.RunAsync<ScoreResult>(task, null, token).ConfigureAwait(false)).Score.Score;
-            }).ConfigureAwait(false);
-        return scores;
+        var scores = await ScoreAsync(parts, target, withDetails: false, cancellationToken).ConfigureAwait(false);
+        return scores.Select(score => score.Score).ToArray();
+    }
+
+    /// <summary>Cross-validates the estimator on given folds, and returns all scores of each.</summary>
+    /// <param name="folds">The folds, such as those of <see cref="LearningTable.FoldsByTimeAsync"/>.</param>
+    /// <param name="target">The name of the column to predict.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <inheritdoc cref="CrossValidateAsync" path="/exception"/>
+    public Task<IReadOnlyList<ModelScore>> ScoreFoldsAsync(
+        IReadOnlyList<(LearningTable Train, LearningTable Test)> folds, string target, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(folds);
+        return ScoreAsync(folds, target, withDetails: true, cancellationToken);
     }
 
     /// <summary>Returns a copy with one setting changed, like scikit-learn's <c>set_params</c>.</summary>
@@ -101,6 +102,23 @@ public abstract record Estimator : PipelineStep
     /// Returns this estimator with a seed if it needs one and has none. A training retried on another silo must draw the same numbers.
     /// </summary>
     internal virtual Estimator WithRandomState(uint randomState) => this;
+
+    private async Task<IReadOnlyList<ModelScore>> ScoreAsync(
+        IReadOnlyList<(LearningTable, LearningTable)> folds, string target, bool withDetails, CancellationToken cancellationToken)
+    {
+        var fixedState = WithRandomState((uint)Random.Shared.Next());
+        var scores = new ModelScore[folds.Count];
+        // Run folds concurrently, because small tables are limited by message latency rather than CPU.
+        var options = new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, folds.Count, options, async (fold, token) =>
+        {
+            var (train, test) = folds[fold];
+            var model = await fixedState.FitAsync(train, target, null, token).ConfigureAwait(false);
+            var task = new ScoreTask(test.Selected, model.Bytes) { WithDetails = withDetails };
+            scores[fold] = (await test.Work.RunAsync<ScoreResult>(task, null, token).ConfigureAwait(false)).Score;
+        }).ConfigureAwait(false);
+        return scores;
+    }
 }
 
 /// <summary>Ordinary least squares.</summary>

@@ -35,7 +35,7 @@ public abstract record HistGradientBoosting : Estimator, IWeighted
     [Id(5)]
     public double L2Regularization { get; init; }
 
-    /// <summary>Gets the maximum number of bins or categories of a feature, from 2 to 255. Missing values have one more bin.</summary>
+    /// <summary>Gets the maximum number of bins of a numeric feature, from 2 to 255. Missing values have one more bin.</summary>
     [Id(6)]
     public int MaxBins { get; init; } = 255;
 

@@ -118,13 +118,73 @@ public sealed class LearningTable
                 count);
     }
 
-    private (LearningTable Train, LearningTable Test) Split(double testSize, uint? randomState, bool shuffle, string? classes)
+    /// <summary>Holds out the latest rows, so that the score shows how a model predicts the future. Equal times stay together.</summary>
+    /// <param name="time">A column of dates or numbers, with a value in every row.</param>
+    /// <param name="testSize">The fraction of rows to test on if below 1; otherwise, the number of rows.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">A row has no time, or there are too few different times.</exception>
+    public Task<(LearningTable Train, LearningTable Test)> SplitByTimeAsync(
+        string time, double testSize = 0.25, CancellationToken cancellationToken = default) =>
+        SplitAsync(new RowSelection(0, CheckSize(testSize), false, IsInOrder: true), time, cancellationToken);
+
+    /// <summary>Holds out whole groups, such as customers, like scikit-learn's <c>GroupShuffleSplit</c>.</summary>
+    /// <param name="group">A column with a value in every row. Drop it from the training table afterwards.</param>
+    /// <param name="testSize">The fraction of groups to test on if below 1; otherwise, the number of groups.</param>
+    /// <param name="randomState">The random seed. The default is a new seed each time.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">A row has no group, or there are too few groups.</exception>
+    public Task<(LearningTable Train, LearningTable Test)> SplitByGroupAsync(
+        string group, double testSize = 0.25, uint? randomState = null, CancellationToken cancellationToken = default) =>
+        SplitAsync(new RowSelection(randomState ?? (uint)Random.Shared.Next(), CheckSize(testSize), false), group, cancellationToken);
+
+    /// <summary>Returns folds that each test on a period and train on all rows before it. See <see cref="SplitByTimeAsync"/>.</summary>
+    public Task<IReadOnlyList<(LearningTable Train, LearningTable Test)>> FoldsByTimeAsync(
+        string time, int folds = 5, CancellationToken cancellationToken = default) =>
+        FoldsAsync(time, folds, isTime: true, cancellationToken);
+
+    /// <summary>Returns folds of whole groups. See <see cref="SplitByGroupAsync"/>.</summary>
+    public Task<IReadOnlyList<(LearningTable Train, LearningTable Test)>> FoldsByGroupAsync(
+        string group, int folds = 5, CancellationToken cancellationToken = default) =>
+        FoldsAsync(group, folds, isTime: false, cancellationToken);
+
+    private static double CheckSize(double testSize)
     {
         if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
         {
             throw new ArgumentOutOfRangeException(
                 nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or an integer count of rows.");
         }
+
+        return testSize;
+    }
+
+    private async Task<IReadOnlyList<(LearningTable Train, LearningTable Test)>> FoldsAsync(
+        string column, int folds, bool isTime, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(folds, 2);
+        var parts = new List<(LearningTable, LearningTable)>();
+        for (var fold = 0; fold < folds; fold++)
+            parts.Add(await SplitAsync(new(0, 0, false, null, folds, fold, isTime), column, cancellationToken).ConfigureAwait(false));
+        return parts;
+    }
+
+    private async Task<(LearningTable Train, LearningTable Test)> SplitAsync(
+        RowSelection selection, string column, CancellationToken cancellationToken)
+    {
+        return (await PartAsync(false).ConfigureAwait(false), await PartAsync(true).ConfigureAwait(false));
+
+        async Task<LearningTable> PartAsync(bool isTest)
+        {
+            var side = selection with { IsTest = isTest, By = Schema.Find(column).Name };
+            var rows = _rows.Require("splits by time or group", revision: 2) with { Selections = [.. _rows.Selections, side] };
+            var count = await Work.RunAsync<CountResult>(new CountTask(rows), null, cancellationToken).ConfigureAwait(false);
+            return new LearningTable(Work, rows, Schema, count.Rows);
+        }
+    }
+
+    private (LearningTable Train, LearningTable Test) Split(double testSize, uint? randomState, bool shuffle, string? classes)
+    {
+        CheckSize(testSize);
 
         var test = testSize < 1 ? (long)Math.Ceiling(testSize * Rows) : (long)testSize;
         if (test >= Rows)

@@ -60,10 +60,37 @@ public sealed record ModelScore
     public IReadOnlyList<ClassCurve> Curves { get => _curves ?? []; init => _curves = value; }
 
     /// <summary>
-    /// Gets warnings about the scored rows: unseen categories, texts without known terms, numbers that marked missing values in training,
-    /// and empty columns. A silo of an earlier version reports none.
+    /// Gets warnings about values that are unlike those of the training rows, and about a model that does not beat the baseline or never
+    /// predicts a class. A silo of an earlier version reports fewer.
     /// </summary>
     public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+
+    /// <summary>
+    /// Gets the <see cref="Score"/> of the best constant prediction for these rows: their most frequent class, or their mean. Null for
+    /// clusters.
+    /// </summary>
+    public double? BaselineScore => Classes.Count > 0 ? Shares.Max() : MeanSquaredError is null ? null : 0;
+
+    /// <summary>Gets the log loss of predicting each class with its share of these rows, or null without classes.</summary>
+    public double? BaselineLogLoss => Classes.Count > 0 ? Shares.Sum(share => share * Math.Log(1 / share)) : null;
+
+    private IEnumerable<double> Shares => Classes.Where(one => one.Rows > 0).Select(one => (double)one.Rows / Rows);
+
+    /// <summary>
+    /// Returns the scores that the model has, by name: <c>accuracy</c>, <c>balanced-accuracy</c>, <c>roc-auc</c>, <c>average-precision</c>
+    /// and <c>log-loss</c> for classes, <c>r2</c>, <c>mae</c> and <c>rmse</c> for numbers, and <c>inertia</c> for clusters.
+    /// </summary>
+    public IReadOnlyDictionary<string, double> ToMetrics()
+    {
+        (string Name, double? Value)[] all = MeanSquaredError is { } squared
+            ? [("r2", Score), ("mae", MeanAbsoluteError), ("rmse", Math.Sqrt(squared))]
+            : Classes.Count == 0 ? [("inertia", -Score)] :
+            [
+                ("accuracy", Score), ("balanced-accuracy", Classes.Where(one => one.Rows > 0).Average(one => one.Recall)),
+                ("roc-auc", RocAuc), ("average-precision", AveragePrecision), ("log-loss", LogLoss),
+            ];
+        return all.Where(one => one.Value is { } value && double.IsFinite(value)).ToDictionary(one => one.Name, one => one.Value!.Value);
+    }
 }
 
 /// <summary>A classifier's scores for one class.</summary>

@@ -12,6 +12,9 @@ public abstract record PipelineStep
     internal virtual string? NewFeature => this is IWeighted { SampleWeight: not null } or IWeighted { ClassWeight: not null }
         ? "weights"
         : null;
+
+    /// <summary>Whether the step needs silos that know <see cref="TextAnalyzer.Char"/>.</summary>
+    internal virtual bool UsesCharacters => false;
 }
 
 /// <summary>Specifies the value with which <see cref="SimpleImputer"/> fills missing numbers.</summary>
@@ -105,6 +108,8 @@ public sealed record Pipeline : Estimator
     public IReadOnlyList<PipelineStep> Steps { get; private init; }
 
     internal override string? NewFeature => Steps.Select(step => step.NewFeature).FirstOrDefault(name => name is not null);
+
+    internal override bool UsesCharacters => Steps.Any(step => step.UsesCharacters);
 
     internal override bool IsClassifier => ((Estimator)Steps[^1]).IsClassifier;
 

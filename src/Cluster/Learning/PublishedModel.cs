@@ -17,7 +17,42 @@ public sealed record PublishedModel(
 /// <param name="Bytes">The size of the model file, in bytes.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelVersion")]
 public sealed record ModelVersion(
-    [property: Id(0)] int Number, [property: Id(1)] string Kind, [property: Id(2)] DateTimeOffset Published, [property: Id(3)] long Bytes);
+    [property: Id(0)] int Number, [property: Id(1)] string Kind, [property: Id(2)] DateTimeOffset Published, [property: Id(3)] long Bytes)
+{
+    /// <summary>Gets what the version predicts and where it came from, or null if release 0.3.0 or earlier published it.</summary>
+    [Id(4)]
+    public ModelOrigin? Origin { get; init; }
+
+    /// <summary>Compares two versions without their <see cref="Origin"/>, whose lists have no value equality.</summary>
+    public bool Equals(ModelVersion? other) =>
+        other is not null && (Number, Kind, Published, Bytes) == (other.Number, other.Kind, other.Published, other.Bytes);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Number, Published);
+}
+
+/// <summary>Describes what a version of a model predicts and where it came from.</summary>
+/// <param name="Target">The predicted column, or null if the model has none or comes from another tool.</param>
+/// <param name="Inputs">The names of the input columns.</param>
+/// <param name="Source">The files or the table of the training, or null for a model that was published from a file.</param>
+/// <param name="Rows">The number of training rows, or null for a model from another tool.</param>
+/// <param name="Scores">The <see cref="ModelScore.ToMetrics"/> that it was published with, if any.</param>
+/// <param name="Warnings">How its inputs or target differ from those of the version that it replaced.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelOrigin")]
+public sealed record ModelOrigin(
+    [property: Id(0)] string? Target,
+    [property: Id(1)] IReadOnlyList<string> Inputs,
+    [property: Id(2)] string? Source,
+    [property: Id(3)] long? Rows,
+    [property: Id(4)] IReadOnlyDictionary<string, double> Scores,
+    [property: Id(5)] IReadOnlyList<string> Warnings);
+
+/// <summary>The score of a version of a published model on some rows.</summary>
+/// <param name="Version">The version.</param>
+/// <param name="IsServed">Whether it serves predictions now.</param>
+/// <param name="Score">Its score, or null if it cannot be scored on these rows.</param>
+/// <param name="Error">Why there is no score.</param>
+public sealed record VersionScore(ModelVersion Version, bool IsServed, ModelScore? Score, string? Error);
 
 /// <summary>Describes the inputs and outputs of a published model.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelDescription")]

@@ -83,8 +83,8 @@ public enum ColumnKind
     Category,
 
     /// <summary>
-    /// Strings with too many distinct values to be categories. In Parquet files, also times of day, lists and records. Only a
-    /// <see cref="TfidfVectorizer"/> can use such strings.
+    /// Strings with more distinct values. In Parquet files, also times of day, lists and records. Only a <see cref="TfidfVectorizer"/> and
+    /// <see cref="HistGradientBoosting"/> can use such strings.
     /// </summary>
     Text,
 

@@ -20,6 +20,15 @@ public sealed class TrainedModel
         Report = result.Report;
     }
 
+    /// <summary>
+    /// Occurs for each warning of a call that returns a plain list, such as a category that <see cref="PredictAsync"/> has not seen in
+    /// training. Without a handler, the warnings go to the standard error stream.
+    /// </summary>
+    public event EventHandler<string>? Warning;
+
+    /// <summary>The files or the table of the training; null for a model that was loaded.</summary>
+    internal string? Source { get; private init; }
+
     /// <summary>The model as an ONNX file.</summary>
     internal byte[] Bytes => _model;
 
@@ -39,10 +48,7 @@ public sealed class TrainedModel
     }
 
     /// <summary>Predicts the target of each row, in row order. Each prediction is a number or, for a classifier, a class name.</summary>
-    /// <remarks>
-    /// The result has no warnings. <see cref="PredictToFileAsync"/> and <see cref="ScoreAsync"/> report unseen categories, texts without
-    /// known terms, and numbers that marked missing values in training.
-    /// </remarks>
+    /// <remarks><see cref="Warning"/> reports values that are unlike those of the training rows.</remarks>
     /// <param name="table">
     /// A table of at most 5 million rows with the features that the model was trained on. It does not need a target column.
     /// </param>
@@ -64,8 +70,7 @@ public sealed class TrainedModel
     public async Task<IReadOnlyList<double>> PredictValuesAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        return (await _work.RunAsync<PredictResult>(new PredictTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false))
-            .Values;
+        return (await RunAsync(new PredictTask(table.Selected, _model), cancellationToken).ConfigureAwait(false)).Values;
     }
 
     /// <summary>Returns each row's probabilities in the order of <see cref="ModelReport.Classes"/>, like <c>predict_proba</c>.</summary>
@@ -144,17 +149,31 @@ public sealed class TrainedModel
             (_, "") => throw new ArgumentException($"{last.GetType().Name} needs a target. Name the column to predict."),
             _ => train.Schema.Find(target).Name,
         };
-        var rows = train.Selected.Require(estimator.NewFeature);
+        var rows = train.Selected.Require(estimator.NewFeature).Require(estimator.UsesCharacters ? "character terms" : null, revision: 2);
         var result = await train.Work.RunAsync<FitResult>(
             new FitTask(rows, target, estimator), progress, cancellationToken).ConfigureAwait(false);
-        return new TrainedModel(train.Work, result);
+        return new TrainedModel(train.Work, result) { Source = rows.Name };
     }
 
     private async Task<IReadOnlyList<IReadOnlyList<double>>> PredictScoresAsync(LearningTable table, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
         var task = new PredictTask(table.Selected.Require("probabilities"), _model) { WantsScores = true };
-        var result = await _work.RunAsync<PredictResult>(task, null, cancellationToken).ConfigureAwait(false);
+        var result = await RunAsync(task, cancellationToken).ConfigureAwait(false);
         return [.. result.Values.Chunk(result.Width)];
+    }
+
+    private async Task<PredictResult> RunAsync(PredictTask task, CancellationToken cancellationToken)
+    {
+        var result = await _work.RunAsync<PredictResult>(task, null, cancellationToken).ConfigureAwait(false);
+        foreach (var warning in result.Warnings ?? [])
+        {
+            if (Warning is { } handlers)
+                handlers(this, warning);
+            else
+                await Console.Error.WriteLineAsync($"warning: {warning}").ConfigureAwait(false);
+        }
+
+        return result;
     }
 }

@@ -121,7 +121,8 @@ public sealed class BoostingTests
 
     [Fact]
     public void Bins_OfBothSignsAndMissingValues_LieBetweenTheValues() => Assert.Equal(
-        [-5e299, -2, -0.5, 1, 5e299], FeatureBins.OfNumbers([2, double.NaN, -1, 0, 1e300, -3, -0.0, -double.NaN, -1e300], null, 255).Edges);
+        [-5e299, -2, -0.5, 1, 5e299],
+        FeatureBins.OfNumbers((double[])[2, double.NaN, -1, 0, 1e300, -3, -0.0, -double.NaN, -1e300], null, 255).Edges);
 
     private static string Hash(BoostedModel model) =>
         Bits.Hash(model.Loss.Baseline, model.Trees.SelectMany(tree => tree).SelectMany(node => new[] { node.Value, node.Gain }))[..16];

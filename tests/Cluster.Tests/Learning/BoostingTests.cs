@@ -65,8 +65,7 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
         [
             (Classifier with { MaxBins = 256 }, "y", "MaxBins is 256; it must be from 2 to 255"),
             (Classifier with { LearningRate = double.NaN }, "y", "LearningRate is NaN"),
-            (Classifier with { MaxBins = 4 }, "y", "'kind' has 5 categories"),
-            (Classifier with { EarlyStopping = true }, "lone", "Set EarlyStopping to false"),
+            (Classifier with { EarlyStopping = true }, "lone", "Class '1' has one training row"),
             (Classifier with { SampleWeight = "huge" }, "y", "Cap the weights"),
             (Classifier with { LearningRate = 1e300 }, "y", "Lower LearningRate"),
             (Classifier, "same", "at least two classes"),

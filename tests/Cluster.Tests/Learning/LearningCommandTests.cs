@@ -218,21 +218,6 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Contains("1 principal component;", fit.Output, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(255, "5 iterations\n\n")]
-    [InlineData(256, "5 iterations\nmissing values filled: x; one column for each category: shop\n")]
-    public async Task Boosting_PreparesOnlyATableWithMoreCategoriesThanBins(int shops, string lines)
-    {
-        using var folder = new TemporaryFolder();
-        var file = Path.Combine(folder.Path, "shops.csv");
-        var rows = Enumerable.Range(0, 2000).Select(i => $"s{i % shops},{(i % 9 == 0 ? null : i)},{i}");
-        await File.WriteAllLinesAsync(file, rows.Prepend("shop,x,y"), TestContext.Current.CancellationToken);
-
-        var run = await RunAsync("learning", "fit", file, "--target", "y", "--model", "boosting", "--set", "max_iter=5");
-
-        Assert.Contains(lines, run.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
-    }
-
     private async Task<JsonElement> FitAsync(string table, string options, string target = "target") => (await RunAsync(
         [
             "learning", "fit", LearningCluster.File(table + ".csv"), "--target", target, "--test-size", "0.2", "--random-state", "42",

@@ -19,7 +19,7 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
         }
 
         task.Garbled = done.Garbled.Count > 0 ? done.Garbled.ToArray() : null;
-        task.Warnings = done.Warnings.Count > 0 ? done.Warnings.ToArray() : null;
+        task.Warnings = done.Warnings.Count > 0 ? done.Warnings.Concat(task.Warnings ?? []).ToArray() : task.Warnings;
         task.SetDone(output, output.Bytes);
         job.Services.Telemetry.Mapped(split.Bytes, output.SpilledBytes);
 
@@ -28,7 +28,7 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
             var services = job.Services;
             using var writer = new ShuffleWriter(
                 job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
-            using var tables = new TaskTables(job, cancellationToken);
+            using var tables = new TaskTables(job, task, cancellationToken);
             var map = job.Code.CreateMap(split.Index, tables);
             return (map.Run(split, writer, task.AddBytes, cancellationToken), map);
         }

@@ -91,7 +91,7 @@ internal sealed class PipelineJobCode(
         var stage = job.Plan.ShuffleOf(task.Attempt.Task) + 1;
         using var writer = new ShuffleWriter(
             pipeline.TargetsOf(stage), job.Plan.Partitions, job.Services.Blocks, job.Services.Tables, TableBytes(job.Services));
-        using var tables = new TaskTables(job, task.Stopping.Token);
+        using var tables = new TaskTables(job, task, task.Stopping.Token);
         var run = StageRun.Between(pipeline, stage, job.Plan.PartitionOf(task.Attempt.Task), writer, tables, task.Stopping.Token);
         merge.ForEach(run.Take);
         run.Complete();

@@ -46,7 +46,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
 
     public override Receiver<T> WriteTable<T>(MapOutput files) => new TableWriting<T>(() => tables!.CreateWriter<T>(), files);
 
-    public override TaskModel OpenModel(PinnedModel model) => tables!.Models.Open(model);
+    public override TaskModel OpenModel(PinnedModel model) => tables!.OpenModel(model);
 
     public override void Read<T>(SourceNode<T> source, Receiver<T> next)
     {

@@ -11,11 +11,12 @@ using Cluster.Silo.Tables;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Provides one task's models, table schemas and data file writer. Not thread-safe.</summary>
-internal sealed class TaskTables(HostedJob job, CancellationToken cancellationToken) : IDisposable
+internal sealed class TaskTables(HostedJob job, HostedTask task, CancellationToken cancellationToken) : IDisposable
 {
     private IDisposable? _writer;
 
-    public JobModels Models => job.Models;
+    public TaskModel OpenModel(PinnedModel model) =>
+        job.Models.Open(model, warning => task.Warnings = (task.Warnings ?? []).Append(warning).ToArray());
 
     public BindColumn BindingOf(int source) => new TableBinding(job.Tables.Read[source]).Bind;
 

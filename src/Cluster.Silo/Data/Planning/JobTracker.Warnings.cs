@@ -1,3 +1,4 @@
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Planning;
@@ -10,14 +11,14 @@ internal sealed partial class JobTracker
     /// <summary>A file gets a warning if more than one tenth of it is garbled.</summary>
     private const int GarbledShare = 10;
 
-    /// <summary>Returns a warning for each file with substantial encoding errors, followed by the readers' warnings.</summary>
+    /// <summary>Returns a warning for each file with substantial encoding errors, followed by the tasks' warnings.</summary>
     public IReadOnlyList<string> Warnings()
     {
         var garbled = _maps.SelectMany(map => map.Garbled ?? [])
             .GroupBy(text => text.Path, text => text.Bytes, StringComparer.Ordinal)
             .ToDictionary(bytes => bytes.Key, bytes => bytes.Sum(), StringComparer.Ordinal);
         var warnings = _plan.Files.Select(file => WarningOf(file, garbled.GetValueOrDefault(file.Path))).OfType<string>()
-            .Concat(_maps.SelectMany(map => map.Warnings ?? []).Distinct())
+            .Concat(_maps.Concat(_reduces).SelectMany(task => task.Warnings ?? []).DistinctBy(text => text.Split(JobModels.Example)[0]))
             .ToArray();
         var more = warnings.Length - MaxWarnings;
         return more <= 0

@@ -41,6 +41,8 @@ internal sealed class Learner(
             OpenTask open => await Task.Run(() => models.Open(open), cancellationToken),
             StateDictTask save => await Task.Run(() => models.ToStateDict(save), cancellationToken),
             ScoreTask score => await models.ScoreAsync(score),
+            ScoreVersionTask score => await models.ScoreAsync(score),
+            CountTask count => await new TableTasks(this, workers, cancellationToken).CountAsync(count),
             PredictFileTask file => await new FilePrediction(this, workers, file, cancellationToken).RunAsync(),
             PredictTask predict => await models.PredictAsync(predict),
             ReadGraphTask graph => await new GraphLoader(services, workers, cancellationToken).ReadAsync(graph),

@@ -124,6 +124,13 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
         return classes == 0 ? (outputs[0], null) : (Numbers(TreeClassifier.LikeliestClasses(outputs, block.Rows)), outputs);
     }
 
-    public override ModelReport Describe(ModelReport report) =>
-        report with { LossCurve = LossCurve, ValidationScores = ValidationScores, LayerWithoutOnnx = Network.FindLayerWithoutOnnx() };
+    public override ModelReport Describe(ModelReport report) => report with
+    {
+        LossCurve = LossCurve,
+        ValidationScores = ValidationScores,
+        LayerWithoutOnnx = Network.FindLayerWithoutOnnx(),
+        Warnings = TrainingWarnings.Divergence(LossCurve) is { } rise
+            ? [.. report.Warnings, $"{rise} Lower the learning rate."]
+            : report.Warnings,
+    };
 }

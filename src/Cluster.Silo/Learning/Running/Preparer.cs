@@ -10,6 +10,17 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
 {
     private readonly List<int> _empty = [];
 
+    /// <summary>Whether the pipeline passes categories to boosting as they are.</summary>
+    public static bool IsOrdinal(IReadOnlyList<PipelineStep> steps) => steps.OfType<Estimator>().First() is HistGradientBoosting
+        && !steps.SelectMany(step => step is ColumnTransformer all ? all.Entries.SelectMany(entry => entry.Steps) : [step])
+            .Any(step => step is OneHotEncoder);
+
+    /// <summary>The columns that the pipeline takes as categories, however many they have.</summary>
+    public static IEnumerable<string> OrdinalColumns(IReadOnlyList<PipelineStep> steps, OpenTable table) => !IsOrdinal(steps) ? []
+        : steps[0] is ColumnTransformer all
+            ? all.Entries.Where(entry => entry.Steps is not [TfidfVectorizer]).SelectMany(entry => entry.Names)
+            : table.Source.Columns.Where(column => !column.IsFreeText).Select(column => column.Name).Except(table.Dropped);
+
     /// <summary>Finds the values to fill in, the scales and the categories.</summary>
     /// <param name="steps">The steps of the pipeline.</param>
     /// <param name="offered">The indexes of the candidate features: all columns but the target and the dropped ones.</param>
@@ -21,8 +32,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         var groups = steps[0] is ColumnTransformer transformer ? Groups(transformer, offered) : [(offered, steps)];
         var (numbers, categories) = (new List<Preparation>(), new List<Preparation>());
         var dates = new List<Preparation>();
-        var isOrdinal = steps.OfType<Estimator>().First() is HistGradientBoosting
-            && !groups.Exists(group => group.Steps.Any(step => step is OneHotEncoder));
+        var isOrdinal = IsOrdinal(steps);
         var texts = new TextPreparer(source, steps, trainer);
         foreach (var (all, own) in groups)
         {
@@ -31,7 +41,8 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             {
                 throw new TableException(
                     $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different "
-                    + "strings, and cannot be a feature. Drop this column. To learn from its words, "
+                    + "strings. Drop this column. For categories such as postal codes, use boosting without a OneHotEncoder. "
+                    + "To learn from its words, "
                     + (source.Columns[text].IsFreeText ? "add a TfidfVectorizer." : "declare it as text (TableOptions.Texts, --text)."));
             }
             if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)
@@ -141,7 +152,18 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
         if (categories.Width == 0)
             return categories;
-        return categories with { Encoder = await trainer("categories", categories).RunAsync(start) };
+        var encoder = await trainer("categories", categories).RunAsync(start);
+        foreach (var (category, known) in categories.Categories.Zip(encoder.Categories))
+        {
+            if (known.Length == 0 && source.Columns[category.Index] is { Distinct: null } column)
+            {
+                throw new TableException(
+                    $"No value of column '{column.Name}' occurs in {BinSearch.CategorySupport} training rows, so the model cannot learn "
+                    + "from it. Drop this column. To learn from its words, declare it as text (TableOptions.Texts, --text).");
+            }
+        }
+
+        return categories with { Encoder = encoder };
     }
 
     // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Running;
 /// <summary>Computes the quality metrics that users see.</summary>
 internal static class Scores
 {
-    private const string OtherClasses = "(not seen in training)";
+    public const string OtherClasses = "(not seen in training)";
 
     /// <summary>A number as the name of a class.</summary>
     public static string Text(double number) => number.ToString("r", CultureInfo.InvariantCulture);

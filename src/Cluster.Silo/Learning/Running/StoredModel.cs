@@ -32,7 +32,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         Texts = Features.Texts is { } texts ? texts with { Columns = Array.ConvertAll(Names.Texts!, name => FindAny(source, name)) } : null,
         Categories = Array.ConvertAll(Names.Categories, category =>
         {
-            var index = FindCategories(source, category.Name);
+            var index = Find(source, category.Name);
             CheckMarkers(source.Columns[index], category.Categories, source.Settings);
             return source.Columns[index].Kind == SourceColumnKind.Number
                 ? new CategoryColumn(index, Numbers: NumbersOf(category.Name, category.Categories))
@@ -70,13 +70,6 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
                 ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different strings in this table.");
     }
 
-    private static int FindCategories(TableSource source, string name) =>
-        source.Columns[FindAny(source, name)] is { Kind: SourceColumnKind.Text, Distinct: null }
-            ? throw new TableException(
-                $"The model takes categories from column '{name}', which has more than {ColumnProfile.MaxCategories:N0} different values "
-                + "in this table. Split the table, or use Predict in a pipeline, which has no such limit.")
-            : Find(source, name);
-
     // Parquet and SQL can have the category NA, and a text file can have "none" next to "3+". Here they would silently become missing.
     private static void CheckMarkers(SourceColumn column, string[] known, CsvSettings settings)
     {
@@ -84,7 +77,6 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             return;
         var remedy = settings.IsMissing(Encoding.UTF8.GetBytes(marker))
             ? "read the file through SQL (ReadQueryAsync, --query)"
-            : column.Distinct is null ? "use Predict in a pipeline"
             : "declare the column as categories (TableOptions.Categories, --category)";
         throw new TableException(
             $"The model knows the category '{marker}' of column '{column.Name}', which is a missing value in this table. To keep the "
@@ -116,8 +108,10 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     private static double[] NumbersOf(string name, string[] known)
     {
         var numbers = Array.ConvertAll(known, text => FeatureText.TryNumber(text, out var x) && Math.Abs(x) < 1L << 53 ? x : double.NaN);
-        numbers = [.. numbers.Select((x, i) => known[i] is ['0', >= '0' and <= '9', ..] && numbers.AsSpan().Count(x) > 1 ? double.NaN : x)];
-        var twice = Array.FindIndex(numbers, x => !double.IsNaN(x) && numbers.AsSpan().Count(x) > 1);
+        var counts = numbers.CountBy(x => x).ToDictionary();
+        numbers = [.. numbers.Select((x, i) => known[i] is ['0', >= '0' and <= '9', ..] && counts[x] > 1 ? double.NaN : x)];
+        counts = numbers.CountBy(x => x).ToDictionary();
+        var twice = Array.FindIndex(numbers, x => !double.IsNaN(x) && counts[x] > 1);
         return twice < 0 ? numbers : throw new TableException(
             $"Column '{name}' holds numbers in this table, and the model knows '{known[twice]}' in several spellings. "
             + "Name the column in TableOptions.Categories when you read the table.");
@@ -141,6 +135,9 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
 
     /// <summary>The numbers that marked missing values in training, such as -999. Predictions warn of them.</summary>
     public double[]? MissingNumbers { get; init; }
+
+    /// <summary>The training values of <see cref="Numbers"/> and <see cref="Categories"/>; null from an earlier version.</summary>
+    public SeenValues[]? Seen { get; init; }
 
     /// <summary>The format that decodes a file to all <see cref="Numbers"/>; null unless the model takes images or sounds.</summary>
     public MediaFormat? Media { get; init; }

@@ -164,8 +164,13 @@ internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Code
 /// <param name="Numbers">The numeric value of each of the model's categories, if the table's column is numeric.</param>
 internal sealed record CategoryColumn(int Index, double[]? Codes = null, double[]? Numbers = null)
 {
-    public double[] Read(double[] values) => Codes is null && Numbers is null ? values : Array.ConvertAll(
-        values, value => double.IsNaN(value) ? value : Codes?[(int)value] ?? Array.IndexOf(Numbers!, value));
+    public double[] Read(double[] values)
+    {
+        if (Codes is null && Numbers is null)
+            return values;
+        var places = Numbers?.Index().DistinctBy(known => known.Item).ToDictionary(known => known.Item, known => known.Index);
+        return Array.ConvertAll(values, value => double.IsNaN(value) ? value : Codes?[(int)value] ?? places!.GetValueOrDefault(value, -1));
+    }
 }
 
 /// <summary>How the features of a model are made from columns: numbers first, then categories.</summary>

@@ -54,12 +54,13 @@ internal sealed partial class ModelCatalogGrain(
             throw;
         }
 
+        var origin = await CompareAsync(name, ModelOrigins.Of(description, upload), cancellationToken);
         await ChangeAsync(
             catalog =>
             {
                 var model = catalog.Find(name) ?? new CatalogModel(name, 0, 0, []);
                 var number = model.LastNumber + 1;
-                var version = new CatalogVersion(number, description.Kind, time.GetUtcNow(), upload);
+                var version = new CatalogVersion(number, description.Kind, time.GetUtcNow(), upload, origin);
                 return catalog.With(model with { Current = number, LastNumber = number, Versions = [.. model.Versions, version] }) with
                 {
                     Unpublished = [.. catalog.Unpublished.Where(file => file.File.Id != upload.Id)],
@@ -75,18 +76,16 @@ internal sealed partial class ModelCatalogGrain(
     public Task<ServedVersion> FindAsync(string name, CancellationToken cancellationToken)
     {
         var model = _catalog.Get(name);
-        return Task.FromResult(new ServedVersion(model.Current, model.Versions.Single(version => version.Number == model.Current).File));
+        return Task.FromResult(new ServedVersion(model.Current, model.Get(model.Current).File));
     }
+
+    public Task<ModelUpload> FindFileAsync(string name, int version, CancellationToken cancellationToken) =>
+        Task.FromResult(_catalog.Get(name).Get(version).File);
 
     public async Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken)
     {
         await ChangeAsync(
-            catalog => catalog.Get(name) is var model && model.Versions.Any(other => other.Number == version)
-                ? catalog.With(model with { Current = version })
-                : throw new ModelNotFoundException(
-                    $"The model '{name}' has no version {version}. "
-                    + $"Its versions are {string.Join(", ", model.Versions.Select(other => other.Number))}."),
-            cancellationToken);
+            catalog => catalog.With(catalog.Get(name) with { Current = catalog.Get(name).Get(version).Number }), cancellationToken);
         return _catalog.Get(name).ToPublished();
     }
 
@@ -104,6 +103,23 @@ internal sealed partial class ModelCatalogGrain(
             },
             cancellationToken);
         await DeleteFilesAsync([.. model.Versions.Select(version => version.File)], cancellationToken);
+    }
+
+    private async Task<ModelOrigin> CompareAsync(string name, ModelOrigin origin, CancellationToken cancellationToken)
+    {
+        if (_catalog.Find(name) is not { } model)
+            return origin;
+
+        var (served, server) = (model.Get(model.Current), GrainFactory.GetGrain<IModelServerGrain>(name));
+        try
+        {
+            var before = served.Origin ?? ModelOrigins.Of(await server.CheckAsync(served.File, cancellationToken), served.File);
+            return origin with { Warnings = ModelOrigins.Changes(served.Number, before, origin).ToArray() };
+        }
+        catch (LearningFailedException)
+        {
+            return origin with { Warnings = (string[])[$"Version {served.Number} cannot be loaded, so its inputs were not compared."] };
+        }
     }
 
     private async Task DeleteFilesAsync(IReadOnlyList<ModelUpload> files, CancellationToken cancellationToken)
@@ -184,15 +200,18 @@ internal sealed record CatalogRecord
 /// <param name="Versions">The versions, the oldest first.</param>
 internal sealed record CatalogModel(string Name, int Current, int LastNumber, IReadOnlyList<CatalogVersion> Versions)
 {
-    public PublishedModel ToPublished() =>
-        new(
-            Name,
-            Current,
-            [.. Versions.Select(version => new ModelVersion(version.Number, version.Kind, version.Published, version.File.Bytes))]);
+    public CatalogVersion Get(int number) => Versions.FirstOrDefault(version => version.Number == number)
+        ?? throw new ModelNotFoundException(
+            $"The model '{Name}' has no version {number}. Its versions are {string.Join(", ", Versions.Select(other => other.Number))}.");
+
+    public PublishedModel ToPublished() => new(
+        Name,
+        Current,
+        [.. Versions.Select(one => new ModelVersion(one.Number, one.Kind, one.Published, one.File.Bytes) { Origin = one.Origin })]);
 }
 
 /// <summary>A version in the catalog.</summary>
-internal sealed record CatalogVersion(int Number, string Kind, DateTimeOffset Published, ModelUpload File);
+internal sealed record CatalogVersion(int Number, string Kind, DateTimeOffset Published, ModelUpload File, ModelOrigin? Origin = null);
 
 /// <summary>A file that belongs to no version.</summary>
 internal sealed record UnpublishedFile(ModelUpload File, DateTimeOffset Begun);

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Serving;
 /// <summary>The metadata in a model's file.</summary>
 internal sealed record ModelDocument
 {
-    public const int NewestFormat = 2;
+    public const int NewestFormat = 3;
 
     public required int Format { get; init; }
 
@@ -72,6 +72,8 @@ internal sealed record ModelDocument
     /// <summary>The oldest format that can hold a model. Earlier silos ignore unknown fields, but refuse a later format.</summary>
     public static int FormatOf(StoredModel model) => model switch
     {
+        { Features.Encoder.HasPages: true } => 3,
+        { Features.Texts: { } texts } when texts.Vocabularies.Any(terms => terms.Rules.ByCharacter) => 3,
         { Features.Dates.Length: > 0 } => 2,
         { Features.Texts: not null } => 2,
         { Names.Media: not null } => 2,

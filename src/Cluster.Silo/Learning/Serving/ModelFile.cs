@@ -64,7 +64,8 @@ internal static class ModelFile
                 document = document with { Outputs = trees.Model.Trees[0].Outputs };
                 break;
             case BoostingPredictor boosting:
-                AddScores(BoostingGraph.Add(graph, features, boosting.Model), boosting.Model.Loss.Classes);
+                var hasPages = model.Features.Encoder is { HasPages: true };
+                AddScores(BoostingGraph.Add(graph, features, boosting.Model, hasPages), boosting.Model.Loss.Classes);
                 document = document with { Boosting = boosting.Model.Loss };
                 break;
             case NetworkPredictor network:
@@ -176,7 +177,7 @@ internal static class ModelFile
             nameof(TreePredictor) => new TreePredictor(new TreeRegressor(TreeGraph.Read(file, 0), width)),
             nameof(TreeClassPredictor) => new TreeClassPredictor(new TreeClassifier(TreeGraph.Read(file, document.Outputs), width)),
             nameof(BoostingPredictor) when document.Preparation() is var features =>
-                new BoostingPredictor(BoostingGraph.Read(file, document.Boosting!, feature => features.CategoriesOf(feature) >= 0), []),
+                new BoostingPredictor(BoostingGraph.Read(file, document.Boosting!, features.CategoriesOf), []),
             nameof(ClusterPredictor) => new ClusterPredictor((Centroids)ReducerFitting.Read(nameof(Centroids), report)),
             nameof(TransformPredictor) => new TransformPredictor(ReducerFitting.Read(nameof(Projection), report)),
             nameof(NetworkPredictor) when file.Singles(State) is var state =>

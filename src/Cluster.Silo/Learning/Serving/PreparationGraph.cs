@@ -1,5 +1,6 @@
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Running;
+using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Serving;
 
@@ -34,7 +35,9 @@ internal static class PreparationGraph
             // A category not seen in training, or an empty string without an imputer, matches no column.
             var known = features.Encoder!.Categories[i];
             List<string> texts = [.. known.Select(code => names.Categories[i].Categories[(int)code])];
-            List<long> places = [.. Enumerable.Range(0, known.Length)];
+            var match = new CategoryMatch(texts);
+            texts.AddRange(match.OtherSpellings());
+            var places = texts.ConvertAll(text => (long)match.IndexOf(text));
             if (features.CategoryFill is { } fill && Array.IndexOf(known, fill.Values[i]) is var filled and >= 0)
             {
                 texts.Add("");

@@ -29,6 +29,8 @@ internal sealed class ServedMediaModel : ServedModel
 
     public override ModelDescription Description { get; }
 
+    public override StoredModel Stored => _model;
+
     public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) =>
         [.. rows.Select(Decode).Chunk(RowsPerBatch).SelectMany(some =>
             Predict([.. some.Select(row => row.Values)], _format).Zip(some, (made, row) => made with { Warnings = row.Warnings }))];

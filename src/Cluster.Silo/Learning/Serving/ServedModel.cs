@@ -46,6 +46,9 @@ internal abstract class ServedModel
     /// <summary>The model's inputs and outputs.</summary>
     public abstract ModelDescription Description { get; }
 
+    /// <summary>The model, if it was trained here.</summary>
+    public virtual StoredModel? Stored => null;
+
     /// <summary>Predicts some rows.</summary>
     /// <exception cref="LearningFailedException">A row does not fit the model.</exception>
     public abstract IEnumerable<ModelPrediction> Predict(JsonElement[] rows);

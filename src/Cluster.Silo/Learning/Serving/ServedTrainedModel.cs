@@ -51,7 +51,7 @@ internal sealed class ServedTrainedModel : ServedModel
 
     public override ModelDescription Description { get; }
 
-    public StoredModel Stored => _model;
+    public override StoredModel Stored => _model;
 
     /// <summary>Whether this silo lacks the model's network, and runs its file instead.</summary>
     public bool NeedsRuntime => _onnx is not null;
@@ -61,16 +61,7 @@ internal sealed class ServedTrainedModel : ServedModel
 
     public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows)
     {
-        var numbers = _model.Names.Numbers.Length;
-        var columns = new double[numbers + _categories.Length][];
-        foreach (ref var column in columns.AsSpan())
-        {
-            column = new double[rows.Length];
-            Array.Fill(column, double.NaN);
-        }
-
-        var texts = Array.ConvertAll(_model.Names.Texts ?? [], _ => Array.ConvertAll(rows, _ => ""));
-        var warnings = new List<string>?[rows.Length];
+        var batch = new Batch(_model.Names, rows.Length);
         for (var row = 0; row < rows.Length; row++)
         {
             if (rows[row].ValueKind != JsonValueKind.Object)
@@ -89,26 +80,77 @@ internal sealed class ServedTrainedModel : ServedModel
                         $"The model has no column '{field.Name}'. "
                         + $"Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
                 }
-                if (column >= columns.Length)
+                Set(batch, column, row, field.Name, field.Value);
+            }
+        }
+
+        return Predict(batch);
+    }
+
+    /// <summary>Predicts rows whose values are in the order of the inputs. Common types need no conversion to JSON.</summary>
+    public IEnumerable<ModelPrediction> Predict(List<object?[]> rows)
+    {
+        var (batch, numbers) = (new Batch(_model.Names, rows.Count), _model.Names.Numbers.Length);
+        foreach (var (column, input) in Description.Inputs.Index())
+        {
+            var plain = column < numbers && _model.Names.Dates?.Contains(input.Name) != true ? batch.Columns[column] : null;
+            for (var row = 0; row < rows.Count; row++)
+            {
+                switch (rows[row][column])
                 {
-                    texts[column - columns.Length][row] = Text(field);
-                }
-                else
-                {
-                    columns[column][row] = column < numbers
-                        ? Number(field, column)
-                        : Category(field, column - numbers, ref warnings[row]);
+                    case double number when plain is not null:
+                        plain[row] = number;
+                        break;
+                    case long number when plain is not null:
+                        plain[row] = number;
+                        break;
+                    case JsonElement json:
+                        Set(batch, column, row, input.Name, json);
+                        break;
+                    case { } other when input.IsText:
+                        SetString(batch, column, row, input.Name, Convert.ToString(other, CultureInfo.InvariantCulture)!);
+                        break;
+                    case { } other:
+                        Set(batch, column, row, input.Name, JsonSerializer.SerializeToElement(other));
+                        break;
                 }
             }
         }
 
+        return Predict(batch);
+    }
+
+    private void Set(Batch batch, int column, int row, string name, JsonElement value)
+    {
+        if (column < _model.Names.Numbers.Length)
+            batch.Columns[column][row] = Number(name, value, column);
+        else if (column >= batch.Columns.Length)
+            SetString(batch, column, row, name, Text(name, value));
+        else if (value.ValueKind != JsonValueKind.Null)
+            SetString(batch, column, row, name, value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText());
+    }
+
+    private void SetString(Batch batch, int column, int row, string name, string text)
+    {
+        if (column >= batch.Columns.Length)
+            batch.Texts[column - batch.Columns.Length][row] = text;
+        else if (text.Length > 0)
+            batch.Columns[column][row] = Category(name, text, column - _model.Names.Numbers.Length, ref batch.Warnings[row]);
+    }
+
+    private IEnumerable<ModelPrediction> Predict(Batch batch)
+    {
+        var (columns, texts, warnings) = (batch.Columns, batch.Texts, batch.Warnings);
+        var rows = Enumerable.Range(0, warnings.Length);
         ThrowIfMissing(columns);
         WarnOfUnknownTexts(texts, warnings);
         WarnOfMarkers(columns, warnings);
+        foreach (var (row, column, problem) in SeenValues.Check(_model.Names, columns, rows))
+            (warnings[row] ??= []).Add($"Column '{column}' has {problem}");
         try
         {
-            var predictions = _onnx?.Predict([.. rows.Select((_, row) => Spell(columns, texts, row))])
-                ?? Predict(_model, columns, texts, rows.Length);
+            var predictions = _onnx?.Predict([.. rows.Select(row => Spell(columns, texts, row))])
+                ?? Predict(_model, columns, texts, warnings.Length);
             return predictions.Select((prediction, row) => warnings[row] is { } some ? prediction with { Warnings = some } : prediction);
         }
         catch (InvalidCellException e) when (e.Column is { } feature)
@@ -130,7 +172,7 @@ internal sealed class ServedTrainedModel : ServedModel
         {
             Label = model.Classes.Length > 0 ? model.Classes[(int)value] : null,
             Number = model.Classes.Length > 0 || model.Model is TransformPredictor ? null : value,
-            Scores = scores is null ? [] : [.. scores.Select(column => column[row])],
+            Scores = scores is null ? [] : Array.ConvertAll(scores, column => column[row]),
         });
     }
 
@@ -151,34 +193,32 @@ internal sealed class ServedTrainedModel : ServedModel
         return JsonSerializer.SerializeToElement(fields);
     }
 
-    private double Number(JsonProperty field, int column)
+    private double Number(string name, JsonElement value, int column)
     {
         var isDate = false;
-        var number = field.Value.ValueKind switch
+        var number = value.ValueKind switch
         {
             JsonValueKind.Null => double.NaN,
-            JsonValueKind.Number => field.Value.GetDouble(),
+            JsonValueKind.Number => value.GetDouble(),
             // Forms and shells pass numbers as strings.
-            JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
-            JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var x)
-                || FeatureText.TryNumber(field.Value.GetString()!, out x, out isDate) => x,
+            JsonValueKind.String when value.GetString() is "" => double.NaN,
+            JsonValueKind.String when double.TryParse(value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var x)
+                || FeatureText.TryNumber(value.GetString()!, out x, out isDate) => x,
             _ => throw new LearningFailedException(_model.Names.Dates?.Contains(_model.Names.Numbers[column]) == true
-                ? $"Column '{field.Name}' holds dates such as 2025-01-31, not {field.Value.GetRawText()}."
-                : $"Column '{field.Name}' holds numbers, not {field.Value.GetRawText()}."),
+                ? $"Column '{name}' holds dates such as 2025-01-31, not {value.GetRawText()}."
+                : $"Column '{name}' holds numbers, not {value.GetRawText()}."),
         };
         return !double.IsNaN(number) && _model.Names.DateMismatch(_model.Names.Numbers[column], isDate) is { } mismatch
             ? throw new LearningFailedException(mismatch)
             : number;
     }
 
-    private double Category(JsonProperty field, int index, ref List<string>? warnings)
+    private double Category(string name, string text, int index, ref List<string>? warnings)
     {
-        var text = field.Value.ValueKind == JsonValueKind.String ? field.Value.GetString()! : field.Value.GetRawText();
-        if (field.Value.ValueKind == JsonValueKind.Null || text.Length == 0)
-            return double.NaN;
         if (_categories[index].IndexOf(text) is var place and >= 0)
             return _model.Features.Encoder!.Categories[index][place];
-        var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
+        var why = _model.Features.Encoder!.WhyUnknown(_model.Names.Categories[index].Categories.Length);
+        var unknown = $"'{text}' {why} in column '{name}' during the training.";
         if (_model.Features.Encoder!.IgnoreUnknown)
         {
             (warnings ??= []).Add($"{unknown} The prediction treats it as {_model.Features.Encoder.Unknown}.");
@@ -191,9 +231,9 @@ internal sealed class ServedTrainedModel : ServedModel
             + "Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
     }
 
-    private static string Text(JsonProperty field) => field.Value.ValueKind is JsonValueKind.Array or JsonValueKind.Object
-        ? throw new LearningFailedException($"Column '{field.Name}' takes one string per row, not an array or object.")
-        : field.Value.ToString();
+    private static string Text(string name, JsonElement value) => value.ValueKind is JsonValueKind.Array or JsonValueKind.Object
+        ? throw new LearningFailedException($"Column '{name}' takes one string per row, not an array or object.")
+        : value.ToString();
 
     private void WarnOfUnknownTexts(string[][] texts, List<string>?[] warnings)
     {
@@ -242,5 +282,18 @@ internal sealed class ServedTrainedModel : ServedModel
                     + $"Give one, or train with a SimpleImputer, which fills it.");
             }
         }
+    }
+
+    /// <summary>The inputs of some rows. All values are missing at first.</summary>
+    private sealed class Batch(FeatureNames names, int rows)
+    {
+        public double[][] Columns { get; } = Filled(names.Numbers.Length + names.Categories.Length, rows, double.NaN);
+
+        public string[][] Texts { get; } = Filled(names.Texts?.Length ?? 0, rows, "");
+
+        public List<string>?[] Warnings { get; } = new List<string>?[rows];
+
+        private static T[][] Filled<T>(int columns, int rows, T value) =>
+            [.. Enumerable.Range(0, columns).Select(_ => Enumerable.Repeat(value, rows).ToArray())];
     }
 }

@@ -109,6 +109,14 @@ internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
+/// <summary>Scores a published version on the rows that have its target.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreVersionTask")]
+internal sealed record ScoreVersionTask([property: Id(0)] TableRows Rows, [property: Id(1)] ModelUpload File) : LearningTask;
+
+/// <summary>Counts the rows of a selection that depends on their values.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.CountTask")]
+internal sealed record CountTask([property: Id(0)] TableRows Rows) : LearningTask;
+
 /// <summary>Predicts the target of all rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictTask")]
 internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
@@ -134,23 +142,30 @@ internal sealed record TableRows(
 {
     // A silo that forwards a call drops unknown fields. This sentinel column name travels in Dropped, which all silos know.
     private const string NeedsRevision = "\0revision";
+    private const string NeedsSecondRevision = "\0revision 2";
 
     /// <summary>The <see cref="ReadResult.Revision"/> of the silo that read the table.</summary>
     [Id(4)]
     public int Revision { get; init; }
 
+    /// <summary>False after a silo of revision 1 has forwarded the task.</summary>
+    [Id(5)]
+    public bool IsIntact { get; init; }
+
     /// <summary>Whether the task had a new setting that an older silo dropped in transit.</summary>
-    public bool HasLostSettings => Revision == 0 && Dropped.Contains(NeedsRevision);
+    public bool HasLostSettings =>
+        (Revision == 0 && Dropped.Contains(NeedsRevision)) || (!IsIntact && Dropped.Contains(NeedsSecondRevision));
 
     /// <summary>Marks the rows as needing a feature, or throws if the table's silos would ignore it. Does nothing for null.</summary>
-    public TableRows Require(string? feature)
+    public TableRows Require(string? feature, int revision = 1)
     {
-        if (feature is not null && Revision < ReadResult.Newest)
+        if (feature is not null && Revision < revision)
         {
             throw new LearningFailedException(
                 $"The silo that read this table does not support {feature}. Update all silos, and read the table again.");
         }
-        return feature is null ? this : this with { Dropped = [.. Dropped, NeedsRevision] };
+        var mark = revision == 1 ? NeedsRevision : NeedsSecondRevision;
+        return feature is null ? this : this with { Dropped = [.. Dropped, mark], IsIntact = true };
     }
 }
 
@@ -170,7 +185,12 @@ internal sealed record RowSelection(
     [property: Id(3)] string? Column = null,
     [property: Id(4)] int Folds = 0,
     [property: Id(5)] int Fold = 0,
-    [property: Id(6)] bool IsInOrder = false);
+    [property: Id(6)] bool IsInOrder = false)
+{
+    /// <summary>The column whose equal values stay together: a time if <see cref="IsInOrder"/>, and otherwise a group.</summary>
+    [Id(7)]
+    public string? By { get; init; }
+}
 
 /// <summary>The status of a task.</summary>
 /// <param name="Version">Increases whenever the driver updates the status.</param>
@@ -200,7 +220,7 @@ internal sealed record ReadResult(
     : LearningResult
 {
     /// <summary>The revision of this build.</summary>
-    public const int Newest = 1;
+    public const int Newest = 2;
 }
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>
@@ -217,10 +237,19 @@ internal sealed record LargeFitResult([property: Id(0)] int Length, [property: I
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.StateDictResult")]
 internal sealed record StateDictResult([property: Id(0)] byte[] File) : LearningResult;
 
+/// <summary>The result of a <see cref="CountTask"/>.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.CountResult")]
+internal sealed record CountResult([property: Id(0)] long Rows) : LearningResult;
+
 /// <summary>The result of a <see cref="ScoreTask"/>.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreResult")]
 internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : LearningResult;
 
 /// <summary>The result of a <see cref="PredictTask"/>, in row order. A classifier's predictions are class indexes.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
-internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult;
+internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult
+{
+    /// <summary>Null from a silo of an earlier version.</summary>
+    [Id(2)]
+    public string[]? Warnings { get; init; }
+}

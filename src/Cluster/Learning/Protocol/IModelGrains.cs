@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Orleans.Concurrency;
 
 namespace Cluster.Learning.Protocol;
@@ -21,6 +22,10 @@ internal interface IModelCatalogGrain : IGrainWithIntegerKey
     /// <exception cref="ModelNotFoundException">There is no such model.</exception>
     [Alias("Find"), Idempotent, AlwaysInterleave]
     Task<ServedVersion> FindAsync(string name, CancellationToken cancellationToken);
+
+    /// <exception cref="ModelNotFoundException">There is no such model or version.</exception>
+    [Alias("FindFile"), Idempotent, AlwaysInterleave]
+    Task<ModelUpload> FindFileAsync(string name, int version, CancellationToken cancellationToken);
 
     [Alias("UseVersion"), Idempotent]
     Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken);
@@ -70,6 +75,14 @@ internal interface IModelServerGrain : IGrainWithStringKey
 internal sealed record ModelUpload(
     [property: Id(0)] Guid Id, [property: Id(1)] int Pieces, [property: Id(2)] long Bytes, [property: Id(3)] OnnxOptions Options)
 {
+    /// <summary>See <see cref="ModelOrigin.Source"/>. The catalog stores it there.</summary>
+    [Id(4), JsonIgnore]
+    public string? Source { get; init; }
+
+    /// <summary>Likewise for <see cref="ModelOrigin.Scores"/>.</summary>
+    [Id(5), JsonIgnore]
+    public IReadOnlyDictionary<string, double>? Scores { get; init; }
+
     /// <summary>The key of the grain that has a piece.</summary>
     public string KeyOf(int piece) => $"{Id:N}/{piece}";
 }

@@ -13,6 +13,17 @@ public enum TfidfNorm
     None,
 }
 
+/// <summary>Specifies what the terms of a <see cref="TfidfVectorizer"/> consist of.</summary>
+public enum TextAnalyzer
+{
+    /// <summary>Words.</summary>
+    Word,
+
+    /// <summary>Characters, including spaces and punctuation. Use them for scripts such as Chinese, Thai and Devanagari.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Naming", "CA1720", Justification = "The name in scikit-learn.")]
+    Char,
+}
+
 /// <summary>
 /// Replaces each text column with one feature per term: the term's count in the text, weighted by how rare the term is. A word is a run of
 /// at least two letters, digits or underscores. The new features follow the categorical ones, and a missing value is an empty text.
@@ -63,6 +74,10 @@ public sealed record TfidfVectorizer : PipelineStep
     [Id(9)]
     public TfidfNorm Norm { get; init; }
 
+    /// <summary>Gets whether <see cref="NgramRange"/> counts words or characters.</summary>
+    [Id(10)]
+    public TextAnalyzer Analyzer { get; init; }
+
     [Id(2)]
     internal double EncodedMinDf { get; private init; } = 1;
 
@@ -70,4 +85,6 @@ public sealed record TfidfVectorizer : PipelineStep
     internal double EncodedMaxDf { get; private init; } = double.PositiveInfinity;
 
     internal override string NewFeature => nameof(TfidfVectorizer);
+
+    internal override bool UsesCharacters => Analyzer != TextAnalyzer.Word;
 }

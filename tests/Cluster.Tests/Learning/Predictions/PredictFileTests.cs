@@ -140,7 +140,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "x,note,y\n1,good day,a\n-999,bad,b\n"), options, Token);
         var pipeline = new Pipeline(new SimpleImputer(), new TfidfVectorizer(), new DecisionTreeClassifier());
         await Cluster.Models.PublishAsync("marked", await pipeline.FitAsync(train, "y", null, Token), Token);
-        var input = _folder.Write("in.csv", "x,note\n-999,good\n2,guten Tag\n3,\n");
+        var input = _folder.Write("in.csv", "x,note\n-999,good\n1,guten Tag\n1,\n");
 
         Assert.Collection(
             await WarningsAsync(null),
@@ -162,11 +162,10 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             .FitAsync(train, "y", null, Token);
 
         var error = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync("1\nnone", null));
-        var amongMany = await Assert.ThrowsAsync<LearningFailedException>(
-            () => PredictAsync($"none\n{string.Join('\n', Enumerable.Range(0, 1500))}", null));
+        var amongMany = await PredictAsync($"none\n{string.Join('\n', Enumerable.Range(0, 1500))}", new() { Categories = ["garage"] });
 
         Assert.Matches("category 'none' of column 'garage'.*--category", error.Message);
-        Assert.Matches("category 'none' of column 'garage'.*Predict in a pipeline", amongMany.Message);
+        Assert.Equal(9, amongMany[0]);
         Assert.Equal([1, 9], await PredictAsync("1\nnone", new() { Categories = ["garage"] }));
         Assert.Equal([1, 1], await PredictAsync("1\nnone", new() { MissingValues = ["none"] }));
         Assert.Equal([1, 1], await PredictAsync("1\nNA", null));
@@ -200,10 +199,10 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         var model = await new Pipeline([.. steps, new DecisionTreeClassifier()]).FitAsync(train, "y", null, Token);
         var clusters = await new Pipeline([.. steps, new KMeans { NClusters = 2 }]).FitAsync(train.Drop("y"), cancellationToken: Token);
         _folder.Write("in1.csv", "x,z,city,note,y\n-999,,C,Tag,\n-999,,E,good,a\n");
-        _folder.Write("in2.csv", "x,z,city,note,y\n1,,D,Tag,b\n-999,,C,Tag,\n2,,A,bad,b\n");
+        _folder.Write("in2.csv", "x,z,city,note,y\n1,,D,Tag,b\n-999,,C,Tag,\n1,,A,bad,b\n");
         var table = (await Cluster.Learning.ReadAsync(_folder.File("in*.csv"), null, Token)).DropMissing("y");
 
-        var score = await model.ScoreAsync(table, Token);
+        var score = await clusters.ScoreAsync(table, Token);
 
         Assert.Collection(
             score.Warnings,
@@ -212,7 +211,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             text => Assert.StartsWith("In 1 of 3 rows, column 'note' has no term", text),
             text => Assert.StartsWith("In 1 of 3 rows, column 'x' has a number that marked missing values", text));
         Assert.Equal(score.Warnings, (await model.PredictToFileAsync(table, Output, null, null, Token)).Warnings);
-        Assert.Equal(score.Warnings, (await clusters.ScoreAsync(table, Token)).Warnings);
+        Assert.Equal(score.Warnings, (await model.ScoreAsync(table, Token)).Warnings.Take(4));
         Assert.Empty((await model.ScoreAsync(train, Token)).Warnings);
     }
 
@@ -247,9 +246,9 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "city,y\nc0,1\nc1,2\n"), null, Token);
         var model = await new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new Ridge()).FitAsync(train, "y", null, Token);
 
-        Assert.Equal(1000, (await PredictAsync(1000)).Rows);
-        var refusal = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync(1001));
-        Assert.Contains("more than 1,000 different values in this table. Split", refusal.Message);
+        Assert.StartsWith("In 999 of 1,001 rows, column 'city'", Assert.Single((await PredictAsync(1001)).Warnings));
+        var refusal = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync(200_001));
+        Assert.Matches("more than 200,000 different values.*split the table", refusal.Message);
 
         async Task<PredictionFile> PredictAsync(int cities)
         {

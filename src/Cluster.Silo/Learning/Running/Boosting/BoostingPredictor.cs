@@ -24,6 +24,14 @@ internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses) : 
         FeatureImportances = Model.FeatureImportances(report.Features.Count),
         Iterations = Model.Trees.Length / Model.Loss.Baseline.Length,
         ValidationScores = Array.ConvertAll(Losses, loss => -loss),
-        Warnings = Array.TrueForAll(Model.Trees, tree => tree.Length == 1) ? [.. report.Warnings, NoSplit] : report.Warnings,
+        Warnings = [.. report.Warnings, .. Warnings()],
     };
+
+    private IEnumerable<string> Warnings()
+    {
+        if (Array.TrueForAll(Model.Trees, tree => tree.Length == 1))
+            yield return NoSplit;
+        if (TrainingWarnings.Divergence(Losses) is { } rise)
+            yield return $"{rise} Set L2Regularization to 1, or lower LearningRate.";
+    }
 }

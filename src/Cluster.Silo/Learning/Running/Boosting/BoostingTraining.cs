@@ -76,16 +76,11 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         var rows = selected?.Length ?? source.Rows;
         if (rows > MaxRows)
             throw new TableException($"Gradient boosting takes up to {MaxRows:N0} rows, and the table has {rows:N0}. Train on a sample.");
-        var bytes = rows * BoostingShard.BytesPerRow(features.Width, _view.Target!.Others is > 2 and var classes ? (int)classes : 1);
+        int?[] categories = [.. Enumerable.Range(0, features.Width).Select(features.CategoriesOf)];
+        var width = categories.Sum(count => FeatureBins.PagesOf(count ?? 0).Count());
+        var bytes = rows * BoostingShard.BytesPerRow(width, _view.Target!.Others is > 2 and var classes ? (int)classes : 1);
         CheckMemory(bytes / Services.Hosts.Active.Count, "rows", "Add silos, use fewer rows or columns");
 
-        int?[] categories = [.. Enumerable.Range(0, features.Width).Select(features.CategoriesOf)];
-        if (Array.FindIndex(categories, count => count > options.MaxBins) is >= 0 and var large)
-        {
-            throw new TableException(
-                $"Column '{source.Columns[features.SourceOf(large)].Name}' has {categories[large]} categories, and MaxBins is "
-                + $"{options.MaxBins} (at most 255). Put a OneHotEncoder into the pipeline, or drop the column.");
-        }
         return BoostingPlan.MakeAsync(_settings, categories, selected is null ? null : Learner.Places(selected), async pass =>
             (ColumnPieces)await ComputeAsync(new PassWork<ColumnPieces>(_view, pass), source.Parts.Length));
     }

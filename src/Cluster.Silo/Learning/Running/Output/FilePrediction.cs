@@ -23,7 +23,11 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         var path = (await _services.Outputs.CheckAsync(task.Output, cancellationToken))!;
         var table = await learner.OpenAsync(workers, task.Rows);
         var served = task.Version is { } version ? await _services.Models.LoadAsync(version.File) : null;
-        var plan = await Task.Run(() => Plan(table, served, format), cancellationToken);
+        var stored = served is null
+            ? await Task.Run(() => ModelFile.Open(task.Model, _services.Networks).Model, cancellationToken)
+            : (served as ServedTrainedModel)?.Stored;
+        table = await ManyCategories.ReadAsync(learner, workers, table, stored?.Names.Categories.Select(column => column.Name) ?? []);
+        var plan = await Task.Run(() => Plan(table, served, stored, format), cancellationToken);
 
         await using var file = await Task.Run(() => Create(path, table.Source), cancellationToken);
         var output = new TableOutput(format, file, task.EscapeFormulas);
@@ -59,7 +63,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         return ResultFile.Create(path, $"{task.Id:N}", Random.Shared.NextInt64(), _services.Stores.Stores, cancellationToken);
     }
 
-    private PredictionPlan Plan(OpenTable table, ServedModel? served, TableFormat format)
+    private PredictionPlan Plan(OpenTable table, ServedModel? served, StoredModel? stored, TableFormat format)
     {
         var source = table.Source;
         if (source.Media?.Format is { } media && task.Keep?.Contains(media.Column) == true)
@@ -69,13 +73,12 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         var all = source.Columns.Take(source.Media?.FirstValue ?? int.MaxValue)
             .Select((column, index) => new NamedColumn(index, column.Name))
             .Where(column => !table.Dropped.Contains(column.Name)).ToArray();
-        var stored = served is null ? ModelFile.Open(task.Model, _services.Networks).Model : (served as ServedTrainedModel)?.Stored;
         var file = task.Version?.File;
         var view = learner.View(table, stored?.FeaturesOf(source) ?? new Preparation([], []), null);
         var plan = new PredictionPlan(view, Kept(all, format), format, stored?.Classes ?? [])
         {
             EscapeFormulas = task.EscapeFormulas,
-            MissingNumbers = stored?.Names.MissingNumbers ?? [],
+            Names = stored?.Names ?? new([], []),
             Model = file is null ? stored!.Model : null,
             Published = file is null ? null : new(file.Id, file.Pieces, file.Bytes, [.. file.Options.Columns], [.. file.Options.Classes]),
             Inputs = source.Media is not null || served is null or ServedTrainedModel { NeedsRuntime: false } ? null : OnnxInputs.Find(

@@ -21,8 +21,8 @@ internal sealed record PredictionPlan(TableView View, NamedColumn[] Kept, TableF
     /// <summary>The inputs of a model that ONNX Runtime runs.</summary>
     public OnnxInputs? Inputs { get; init; }
 
-    /// <inheritdoc cref="FeatureNames.MissingNumbers"/>
-    public double[] MissingNumbers { get; init; } = [];
+    /// <summary>The columns of a model that was trained here.</summary>
+    public FeatureNames Names { get; init; } = new([], []);
 
     public bool EscapeFormulas { get; init; }
 }
@@ -64,7 +64,7 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
             throw new TableException($"The table has a column '{taken.Name}', and the output adds one. Leave it out (--keep, --drop).");
         }
         var piece = TableOutput.Encode(Plan.Format, [.. kept, .. added], Plan.EscapeFormulas);
-        return new PredictedSlices([new PredictedSlice(unit, piece, [.. UnknownValues.Find(view, columns, rows, Plan.MissingNumbers)])]);
+        return new PredictedSlices([new PredictedSlice(unit, piece, [.. UnknownValues.Find(view, columns, rows, Plan.Names)])]);
     }
 
     private static Cells[] PredictFiles(ServedModel model, MediaFolder folder, TableSlice slice, int[] rows)

@@ -8,20 +8,38 @@ namespace Cluster.Learning.Running;
 /// <param name="Problem">Describes the first such value and how the model treats it.</param>
 internal sealed record UnknownValues(string Column, long Rows, string Problem)
 {
+    /// <summary>Distinguishes the problems of one column. It is null if <see cref="Problem"/> has an example.</summary>
+    public string? Kind { get; init; }
+
     public static string EmptyColumn(SourceColumn column) => $"The model uses column '{column.Name}', which has no value in any row.";
 
     /// <summary>Adds up the counts of consecutive parts, for each column in the order of their names.</summary>
     public static List<UnknownValues> Sum(IEnumerable<UnknownValues> parts) =>
-        [.. parts.GroupBy(part => part.Column, (_, same) => same.First() with { Rows = same.Sum(part => part.Rows) })
-            .OrderBy(sum => sum.Column, StringComparer.Ordinal)];
+        [.. parts.GroupBy(part => (part.Column, part.Kind), (_, same) => same.First() with { Rows = same.Sum(part => part.Rows) })
+            .OrderBy(sum => sum.Column, StringComparer.Ordinal).ThenBy(sum => sum.Kind, StringComparer.Ordinal)];
 
     public string ToWarning(long allRows) => $"In {Rows:N0} of {allRows:N0} rows, column '{Column}' has {Problem}";
 
     /// <summary>Checks some rows of one part, whose columns are given and whose texts the view has loaded.</summary>
-    public static IEnumerable<UnknownValues> Find(TableView view, double[][] columns, int[] rows, double[] markers) =>
-        Categories(view, columns, rows).Concat(Texts(view, rows)).Concat(markers.Length == 0 ? [] : Markers(view, columns, rows, markers));
+    public static IEnumerable<UnknownValues> Find(TableView view, double[][] columns, int[] rows, FeatureNames names) =>
+        names.Media is not null ? [] :
+        [
+            .. Categories(view, columns, rows, names),
+            .. Texts(view, rows),
+            .. names.MissingNumbers is { } markers ? Markers(view, columns, rows, markers) : [],
+            .. Unusual(view.Features, columns, rows, names),
+        ];
 
-    private static IEnumerable<UnknownValues> Categories(TableView view, double[][] columns, int[] rows)
+    private static IEnumerable<UnknownValues> Unusual(Preparation features, double[][] columns, int[] rows, FeatureNames names)
+    {
+        var numbers = features.Numbers.SkipLast(features.Dates.Length)
+            .Select((index, i) => new CategoryColumn(index, features.NumberCodes?[i]).Read(columns[index]));
+        return SeenValues.Check(names, [.. numbers, .. features.Categories.Select(category => columns[category.Index])], rows)
+            .CountBy(cell => (cell.Column, cell.Problem))
+            .Select(count => new UnknownValues(count.Key.Column, count.Value, count.Key.Problem) { Kind = count.Key.Problem });
+    }
+
+    private static IEnumerable<UnknownValues> Categories(TableView view, double[][] columns, int[] rows, FeatureNames names)
     {
         foreach (var (place, category) in view.Features.Categories.Index().Where(category => columns[category.Item.Index].Length > 0))
         {
@@ -29,11 +47,12 @@ internal sealed record UnknownValues(string Column, long Rows, string Problem)
             var (codes, known) = (category.Read(values), view.Features.Encoder!.Categories[place].ToHashSet());
             if (Array.FindAll(rows, row => !double.IsNaN(codes[row]) && !known.Contains(codes[row])) is not [var first, ..] found)
                 continue;
+            var why = view.Features.Encoder.WhyUnknown(names.Categories[place].Categories.Length);
             var example = column.Kind == SourceColumnKind.Number ? Scores.Text(values[first]) : column.Categories[(int)values[first]];
             yield return new(
                 column.Name,
                 found.Length,
-                $"a category that did not occur in training, such as '{example}'. The model treats it as {view.Features.Encoder.Unknown}.");
+                $"a category that {why} in training, such as '{example}'. The model treats it as {view.Features.Encoder.Unknown}.");
         }
     }
 

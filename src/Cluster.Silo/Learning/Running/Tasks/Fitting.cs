@@ -26,6 +26,8 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var weightColumn = weights?.Column is { } place ? source.Columns[place].Name : null;
         if (weightColumn is not null)
             table = table with { Dropped = [.. table.Dropped, weightColumn] };
+        table = await ManyCategories.ReadAsync(learner, workers, table, Preparer.OrdinalColumns(steps, table));
+        source = table.Source;
         var (features, empty) = await PrepareAsync(table, steps, target.Column?.Index);
         var names = new FeatureNames(
             [.. features.Numbers.SkipLast(features.Dates.Length).Select(index => source.Columns[index].Name)],
@@ -38,26 +40,35 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var reducers = new ReducerFitting(names, made => new Trainer(learner, workers, learner.View(table, made, null), cancellationToken));
         features = await reducers.FitStepsAsync(steps, features);
         var view = learner.View(table, features, target.Column) with { Weights = weights };
+        var trainer = new Trainer(learner, workers, view, cancellationToken);
+        var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
+        var (seen, suspects) = await TrainingWarnings.SurveyAsync(trainer, table, rows, target.Classes.Length > 0);
         learner.Step = Estimators.Name(estimator);
         Predictor model;
         try
         {
             model = estimator is UnsupervisedEstimator last
                 ? await reducers.FitLastAsync(last, features)
-                : await Estimators.TrainAsync(estimator, new Trainer(learner, workers, view, cancellationToken));
+                : await Estimators.TrainAsync(estimator, trainer);
         }
         catch (OneClassException e)
         {
             throw new TableException(
                 $"All training rows have '{target.Classes[e.Number]}' in column '{task.Target}'. Give rows of at least two classes.", e);
         }
+        catch (SingleRowException e)
+        {
+            throw new TableException(
+                $"Class '{target.Classes[e.Number]}' has one training row, and early stopping needs two of each class. "
+                + "Remove the row, or set EarlyStopping to false.",
+                e);
+        }
 
         if (model is ClusterPredictor clusters)
             target.Classes = clusters.Classes;
         string[] dates = [.. source.Columns.Where(column => column.IsDate).Select(column => column.Name).Intersect(names.Numbers)];
-        names = names with { MissingNumbers = source.MissingNumbers, Dates = dates.Length > 0 ? dates : null };
+        names = names with { MissingNumbers = source.MissingNumbers, Dates = dates.Length > 0 ? dates : null, Seen = seen };
         var stored = new StoredModel(task.Target, target.Classes, names, features, model);
-        var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
         var report = model.Describe(new ModelReport
         {
             Estimator = estimator.GetType().Name,
@@ -71,7 +82,8 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
             Warnings = source.WarningsWithout([.. task.Train.Dropped, .. features.Dates.Select(date => date.Column)]),
         });
         report = reducers.Describe(report);
-        report = report with { Warnings = [.. report.Warnings, .. TextPreparer.Warnings(source, features)] };
+        var warnings = TextPreparer.Warnings(source, features).Concat(TrainingWarnings.OfClasses(target.Classes)).Concat(suspects);
+        report = report with { Warnings = [.. report.Warnings, .. warnings] };
         var file = await Task.Run(() => ModelFile.Write(stored, report), cancellationToken);
         learner.CheckSize(file.Length);
         return new FitResult(file, report);

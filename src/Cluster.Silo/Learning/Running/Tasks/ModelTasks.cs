@@ -17,7 +17,10 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         var (model, report) = ModelFile.Open(task.Model, learner.Services.Networks);
         // Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again repairs its file.
         var hasTwoClasses = model.Model is TreeClassPredictor { Model.Trees: [{ Outputs: 2 }, ..] };
-        return new(hasTwoClasses ? ModelFile.Write(model, report) : task.Model, report);
+        // They also wrote one spelling of each boolean.
+        var hasBooleans = model is { Names.Seen: null, Model: not NetworkPredictor }
+            && model.Names.Categories.Any(column => column.Categories.Any(text => bool.TryParse(text, out _)));
+        return new(hasTwoClasses || hasBooleans ? ModelFile.Write(model, report) : task.Model, report);
     }
 
     // Opening a large model takes seconds, during which the grain must keep responding to its client.
@@ -29,33 +32,49 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
             ? new StateDictResult(model.Network.ToStateDict(model.State))
             : throw new TableException("Only a neural network has a state_dict. Save this model with SaveOnnxAsync.");
 
-    public async Task<ScoreResult> ScoreAsync(ScoreTask task)
+    public async Task<ScoreResult> ScoreAsync(ScoreTask task) => await ScoreAsync(task.Rows, await OpenAsync(task.Model), task.WithDetails);
+
+    public async Task<ScoreResult> ScoreAsync(ScoreVersionTask task)
     {
-        var (table, model) = (await learner.OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
-        var source = table.Source;
-        var view = learner.View(table, model.FeaturesOf(source), model.Target.Length == 0 ? null : model.TargetOf(source));
-        var score = view.Target is null ? await ScoreClustersAsync(view, model.Model) : await CompareAsync(task, view, model);
-        return new ScoreResult(task.WithDetails ? score with { Warnings = await WarningsAsync(view, model.Names, score.Rows) } : score);
+        var model = (await learner.Services.Models.LoadAsync(task.File)).Stored
+            ?? throw new TableException("Another program made this version, so its target is unknown. Compare its predictions in SQL.");
+        var source = (await learner.OpenAsync(workers, task.Rows with { Selections = [] })).Source;
+        var rows = task.Rows.Selections is [] && source.Columns.ElementAtOrDefault(source.IndexOf(model.Target)) is { Missing: > 0 } target
+            ? task.Rows with { Selections = [new RowSelection(0, 0, false, target.Name)] }
+            : task.Rows;
+        return await ScoreAsync(rows, model, withDetails: true);
+    }
+
+    private async Task<OpenTable> OpenAsync(TableRows rows, StoredModel model) => await ManyCategories.ReadAsync(
+        learner, workers, await learner.OpenAsync(workers, rows), model.Names.Categories.Select(column => column.Name));
+
+    private async Task<ScoreResult> ScoreAsync(TableRows rows, StoredModel model, bool withDetails)
+    {
+        var table = await OpenAsync(rows, model);
+        var view = learner.View(table, model.FeaturesOf(table.Source), model.Target.Length == 0 ? null : model.TargetOf(table.Source));
+        var score = view.Target is null ? await ScoreClustersAsync(view, model.Model) : await CompareAsync(view, model, withDetails);
+        string[] warnings = withDetails ? [.. await WarningsAsync(view, model.Names, score.Rows), .. TrainingWarnings.OfScore(score)] : [];
+        return new ScoreResult(score with { Warnings = warnings });
     }
 
     private async Task<string[]> WarningsAsync(TableView view, FeatureNames names, long rows)
     {
-        var found = names is { Categories: [], Texts: null, MissingNumbers: null }
+        var found = names.Media is not null
             ? null
-            : (CheckedParts?)await learner.ComputeAsync(workers, new UnknownValuesWork(view, names.MissingNumbers ?? []), view.Source);
+            : (CheckedParts?)await learner.ComputeAsync(workers, new UnknownValuesWork(view, names), view.Source);
         var unknown = UnknownValues.Sum((found?.Parts ?? []).OrderBy(part => part.Unit).SelectMany(part => part.Unknown));
         var columns = view.Source.Columns;
         var empty = view.Features.UsedColumns().Select(i => columns[i]).Where(column => column.Kind == Training.SourceColumnKind.Empty);
         return [.. empty.Select(UnknownValues.EmptyColumn), .. unknown.Select(values => values.ToWarning(rows))];
     }
 
-    private async Task<ModelScore> CompareAsync(ScoreTask task, TableView view, StoredModel model)
+    private async Task<ModelScore> CompareAsync(TableView view, StoredModel model, bool withDetails)
     {
         var source = view.Source;
         var classes = model.Classes.Length == 0 ? 0 : model.Classes.Length + 1;
         var work = new ScoreWork(view, model.Model, classes)
         {
-            WithLoss = task.WithDetails,
+            WithLoss = withDetails,
             WithCurves = source.Rows * model.Classes.Length <= MaxRanked || await Task.Run(
                 () => RowPart.Select(source.Rows, view.Selections)?.LongLength * model.Classes.Length <= MaxRanked, cancellationToken),
         };
@@ -75,7 +94,8 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
 
     public async Task<PredictResult> PredictAsync(PredictTask task)
     {
-        var (table, model) = (await learner.OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
+        var model = await OpenAsync(task.Model);
+        var table = await OpenAsync(task.Rows, model);
         var source = table.Source;
         var view = learner.View(table, model.FeaturesOf(source), null);
         var rows = RowPart.Select(source.Rows, view.Selections);
@@ -91,6 +111,9 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         var predictions = (Predictions?)await learner.ComputeAsync(workers, work, source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
         return new PredictResult(
-            rows is null ? values : [.. Learner.Places(rows).SelectMany(place => values[(place * width)..((place + 1) * width)])], width);
+            rows is null ? values : [.. Learner.Places(rows).SelectMany(place => values[(place * width)..((place + 1) * width)])], width)
+        {
+            Warnings = await WarningsAsync(view, model.Names, count),
+        };
     }
 }

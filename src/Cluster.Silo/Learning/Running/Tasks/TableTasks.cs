@@ -19,6 +19,8 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
         return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows, ReadResult.Newest);
     }
 
+    public async Task<CountResult> CountAsync(CountTask task) => new((await OpenAsync(task.Rows)).Rows[^1].Places!.Length);
+
     public async Task<OpenTable> OpenAsync(TableRows rows)
     {
         if (rows.HasLostSettings)
@@ -35,6 +37,8 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
         {
             var part = selection switch
             {
+                { By: not null } => new RowPart(
+                    0, 0, false, false, Places: await KeyedSplit.SelectAsync(learner, workers, table, selection, cancellationToken)),
                 { Folds: > 0 } or { Column: not null, TestSize: > 0 } =>
                     new RowPart(0, 0, false, false, Places: await DivideAsync(table, selection)),
                 { Column: { } present } => new RowPart(0, 0, false, false, Without: await FindMissingAsync(table, present)),

@@ -16,11 +16,14 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
     /// <summary>The features of the text columns so far; null if there are none.</summary>
     public TextFeatures? Features { get; private set; }
 
-    /// <summary>Warns of free text that a model takes as categories.</summary>
+    /// <summary>Warns of free text that a model takes as categories, or as words although its script has none to find.</summary>
     public static IEnumerable<string> Warnings(TableSource source, Preparation features) =>
         features.Categories.Select(category => source.Columns[category.Index]).Where(column => column.IsFreeText).Select(column =>
             $"Column '{column.Name}' holds free text, and each text is a category of its own. A model learns little from that: "
-            + "put a TfidfVectorizer into the pipeline.");
+            + "put a TfidfVectorizer into the pipeline.")
+        .Concat((features.Texts?.Columns.Zip(features.Texts.Vocabularies) ?? []).Where(text => NeedsCharacters(text.Second)).Select(text =>
+            $"Column '{source.Columns[text.First].Name}' is in a script that does not split into words at spaces and marks. "
+            + "Learn from its characters: set Analyzer=char and NgramRange=1,3."));
 
     /// <summary>Finds the vocabularies of the text columns in a group, and returns its other columns.</summary>
     public async Task<int[]> FitAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
@@ -52,6 +55,11 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
         return [.. columns.Except(texts)];
     }
 
+    // Vowel signs cut the words of South Asian scripts into fragments. Chinese and Japanese have no spaces.
+    private static bool NeedsCharacters(Vocabulary words) => !words.Rules.ByCharacter && words.Terms.Length < 2 * words.Terms.Count(term =>
+        term[0] is (>= '\u0900' and <= '\u109f') or (>= '\u1780' and <= '\u17ff')
+        || (term[0] is >= '\u3040' and <= '\u9fff' && term.Split(' ')[0].Length > 4));
+
     private static VocabularyPass Start(string column, TfidfVectorizer options)
     {
         var (fewest, max) = options.NgramRange;
@@ -62,7 +70,7 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
         if (!Enum.IsDefined(options.Norm))
             throw new TableException($"Norm is {options.Norm}. Use L2, L1 or None.");
         var rules = new TermRules(options.Lowercase, fewest, max, options.Binary, options.SublinearTf, (RowNorm)options.Norm);
-        return new VocabularyPass(column, rules)
+        return new VocabularyPass(column, rules with { ByCharacter = options.UsesCharacters })
         {
             MinDf = Bound(options.EncodedMinDf, nameof(options.MinDf)),
             MaxDf = Bound(options.EncodedMaxDf, nameof(options.MaxDf)),

@@ -12,10 +12,33 @@ internal sealed class ModelRows<T, TRow>(string modelName, IReadOnlyList<Delegat
 {
     public JsonElement RowOf(T item, Dictionary<string, JsonPropertyInfo>? columns)
     {
-        var row = (functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
-            ?? throw new InvalidOperationException("The row for the model is null.");
+        var row = Select(item);
         var values = columns?.ToDictionary(column => column.Key, column => AsNumbers(column.Value.Get!(row)));
         return JsonSerializer.SerializeToElement(values ?? AsNumbers(row), json);
+    }
+
+    /// <summary>
+    /// The values of the model's inputs, or the row alone if the model takes it as it is. Each is null, a double, a long, a string or JSON.
+    /// </summary>
+    public object?[] ValuesOf(T item, JsonPropertyInfo[]? columns)
+    {
+        if (columns is null)
+            return [RowOf(item, null)];
+
+        var (row, values) = (Select(item), new object?[columns.Length]);
+        for (var i = 0; i < values.Length; i++)
+        {
+            var value = columns[i].Get!(row);
+            values[i] = value switch
+            {
+                null or string or long => value,
+                double number when double.IsFinite(number) => value,
+                int number => (long)number,
+                _ => JsonSerializer.SerializeToElement(AsNumbers(value), json),
+            };
+        }
+
+        return values;
     }
 
     /// <summary>The property for each of the model's columns. Null if the model takes the row as it is.</summary>
@@ -45,6 +68,9 @@ internal sealed class ModelRows<T, TRow>(string modelName, IReadOnlyList<Delegat
             ? only
             : properties[Plain(name)].FirstOrDefault(property => property.Name == name);
     }
+
+    private object Select(T item) => (functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
+        ?? throw new InvalidOperationException("The row for the model is null.");
 
     private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 

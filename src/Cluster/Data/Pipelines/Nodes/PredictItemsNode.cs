@@ -13,7 +13,9 @@ internal sealed record PinnedModel(string Name, ServedVersion? Version = null)
 }
 
 /// <summary>A model that a silo has loaded for a job.</summary>
-internal sealed record TaskModel(ModelDescription Description, Func<JsonElement[], ModelPrediction[]> Predict);
+/// <param name="Description">Its inputs and version.</param>
+/// <param name="Predict">Takes the results of <see cref="ModelRows{T, TRow}.ValuesOf"/>, and whether they are named inputs.</param>
+internal sealed record TaskModel(ModelDescription Description, Func<List<object?[]>, bool, ModelPrediction[]> Predict);
 
 /// <summary>A <see cref="PredictItemsNode{T, TRow}"/> of any types.</summary>
 internal interface IPredictItemsNode
@@ -46,22 +48,25 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
 
     private sealed class Predicting(PredictItemsNode<T, TRow> node, Flow flow, Receiver<PredictedItem<T>> next) : Receiver<T>
     {
-        private readonly List<(T Item, JsonElement Row, Range Position)> _batch = [];
+        private readonly List<(T Item, Range Position)> _batch = [];
+        private readonly List<object?[]> _rows = [];
         private readonly RowWriter _positions = new();
         private TaskModel? _model;
-        private Dictionary<string, JsonPropertyInfo>? _columns;
+        private JsonPropertyInfo[]? _columns;
 
         public override void Take(T item)
         {
             if (_model is null)
             {
                 _model = flow.OpenModel(node.Model);
-                _columns = node.Rows.ColumnsOf(_model.Description);
+                if (node.Rows.ColumnsOf(_model.Description) is { } named)
+                    _columns = [.. _model.Description.Inputs.Select(input => named[input.Name])];
             }
 
             var start = _positions.Length;
             flow.WritePosition(_positions);
-            _batch.Add((item, node.Rows.RowOf(item, _columns), start.._positions.Length));
+            _rows.Add(node.Rows.ValuesOf(item, _columns));
+            _batch.Add((item, start.._positions.Length));
             if (_batch.Count == BatchItems)
                 Flush();
         }
@@ -78,7 +83,7 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
         private void Flush()
         {
             var (origin, part, positions) = (flow.Origin, flow.CurrentPart.ToArray(), flow.Positions);
-            foreach (var ((item, _, position), made) in _batch.Zip(_model!.Predict([.. _batch.Select(waiting => waiting.Row)])))
+            foreach (var ((item, position), made) in _batch.Zip(_model!.Predict(_rows, _columns is not null)))
             {
                 flow.Origin = _positions.Written[position.Start];
                 flow.Begin(_positions.Written[position]);
@@ -88,6 +93,7 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
             flow.Begin(part);
             (flow.Origin, flow.Positions, _positions.Length) = (origin, positions, 0);
             _batch.Clear();
+            _rows.Clear();
         }
     }
 }

@@ -32,6 +32,14 @@ internal static class ModelPreset
     public static bool IsClass(TableColumn column) =>
         column.Kind == ColumnKind.Category || (column.Distinct <= MaxNumericClasses && !column.HasFractions);
 
+    /// <summary>Whether the named model predicts classes. Only a model that can do both follows the target.</summary>
+    public static bool IsClassifier(string name, bool isClass) => Array.Find(Models, model => model.Name == name) switch
+    {
+        { Classifier: null } => false,
+        { Regressor: null } => true,
+        _ => isClass,
+    };
+
     /// <summary>The model to train if the user names none. Linear models learn more from free text than forests do.</summary>
     public static string Default(TableSchema schema, string target, bool isClass) =>
         !schema.Columns.Any(column => column.IsFreeText && column.Name != target) ? "forest" : isClass ? "logistic" : "ridge";
@@ -62,11 +70,12 @@ internal static class ModelPreset
             yield return new TfidfVectorizer { MaxFeatures = isSparse ? null : DenseTerms / texts };
         }
 
-        // Boosting takes missing values and categories as they are, unless a column has more categories than bins.
-        if (estimator is HistGradientBoosting boosting && features.TrueForAll(column => column.Categories.Count <= boosting.MaxBins))
+        // Boosting takes missing values and categories as they are.
+        if (estimator is HistGradientBoosting)
             features.Clear();
 
-        if (features.Exists(column => column.Missing > 0 && column.Kind is ColumnKind.Number or ColumnKind.Category))
+        // The rows to predict may have gaps even if the training rows have none.
+        if (features.Exists(column => column.Kind is ColumnKind.Number or ColumnKind.Category))
             yield return new SimpleImputer();
 
         if (isScaled)

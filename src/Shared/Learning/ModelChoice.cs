@@ -18,6 +18,22 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
     /// <summary>How many principal components replace the features, as the user typed it; null for no such step.</summary>
     public string? Components { get; init; }
 
+    /// <summary>The name of the <see cref="ModelMetric"/> that ranks the models; null for the default.</summary>
+    public string? Metric { get; init; }
+
+    /// <summary>The column by which folds test on later rows than they train on, or null.</summary>
+    public string? Time { get; init; }
+
+    /// <summary>The column whose groups stay within a fold, or null. It is not a feature.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>The warnings that matter for a table to score: those about its files, such as a row of totals.</summary>
+    public static IReadOnlyList<string> FileWarnings(LearningTable table) =>
+        table.Drop([.. table.Schema.Columns.Select(column => column.Name)]).Warnings;
+
+    /// <summary>The table without the column of groups, whose held-out values no model has seen.</summary>
+    public LearningTable Features(LearningTable table) => Group is null ? table : table.Drop(Group);
+
     /// <summary>The pipeline of a model without a target.</summary>
     /// <exception cref="ArgumentException">A setting does not exist, or its value is not valid.</exception>
     public Estimator Pipeline(UnsupervisedEstimator estimator, TableSchema schema) => Apply(Prepare(estimator, schema, null), Pairs());
@@ -35,7 +51,9 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
         string name, LearningTable train, string target, bool isClass, int? folds, IProgress<TrainingProgress>? progress,
         CancellationToken cancellationToken)
     {
-        var trials = name == Auto ? Candidates(train, target, isClass) : [new(name, this, Pipeline(name, train.Schema, target, isClass))];
+        isClass = ModelPreset.IsClassifier(name, isClass);
+        var (metric, rows) = (ModelMetric.Find(Metric, isClass), Features(train));
+        var trials = name == Auto ? Candidates(rows, target, isClass) : [new(name, this, Pipeline(name, rows.Schema, target, isClass))];
         if (name != Auto && folds is null)
             return trials;
 
@@ -43,12 +61,16 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
         var count = folds ?? DefaultFolds;
         if (count > train.Rows / 2)
             throw new ArgumentException($"{train.Rows} training rows are too few for {count} folds of two rows or more. Use fewer folds.");
+        var parts = Time is not null ? await train.FoldsByTimeAsync(Time, count, cancellationToken)
+            : Group is not null ? await train.FoldsByGroupAsync(Group, count, cancellationToken)
+            : train.Folds(count, isClass ? target : null);
+        parts = [.. parts.Select(part => (Features(part.Train), part.Test))];
         foreach (var (index, trial) in trials.Index().Where(trial => trial.Item.Error is null).ToList())
         {
             progress?.Report(new TrainingProgress($"cross-validating {trial.Name}", index + 1));
             try
             {
-                trials[index] = trial with { Scores = await trial.Pipeline.CrossValidateAsync(train, target, count, cancellationToken) };
+                trials[index] = trial with { Folds = await trial.Pipeline.ScoreFoldsAsync(parts, target, cancellationToken) };
             }
             catch (LearningFailedException e)
             {
@@ -57,7 +79,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
         }
 
         return trials.Exists(trial => trial.Error is null)
-            ? [.. trials.OrderByDescending(trial => trial.Score)]
+            ? [.. trials.OrderByDescending(metric.RankOf).ThenByDescending(ModelMetric.LogLoss.RankOf).ThenByDescending(one => one.Score)]
             : throw new LearningFailedException(trials.CountBy(trial => trial.Error!).MaxBy(error => error.Value).Key);
     }
 
@@ -115,8 +137,10 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
 /// <summary>A model with the result of its cross-validation.</summary>
 internal sealed record ModelTrial(string Name, ModelChoice Choice, Estimator Pipeline)
 {
+    public IReadOnlyList<ModelScore> Folds { get; init; } = [];
+
     /// <summary>The accuracy or R² of each fold.</summary>
-    public IReadOnlyList<double> Scores { get; init; } = [];
+    public IReadOnlyList<double> Scores => [.. Folds.Select(fold => fold.Score)];
 
     /// <summary>Why the model was left out, if it was.</summary>
     public string? Error { get; init; }

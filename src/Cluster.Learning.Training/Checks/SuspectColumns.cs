@@ -1,0 +1,80 @@
+using System.Text.RegularExpressions;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>Recognizes features that flatter a model, from a sample of rows in the order of the table.</summary>
+internal sealed partial class SuspectColumns
+{
+    /// <summary>Fewer rows are often distinct or separable by chance.</summary>
+    private const int MinRows = 50;
+    private const int MinRowsOfClass = 10;
+
+    // How much the targets of neighboring values may differ, relative to those of two random rows.
+    private const double MaxClassChanges = 0.02;
+    private const double MaxRankChanges = 0.0005;
+
+    private readonly double[] _target;
+    private readonly bool _hasClasses;
+    private readonly int _distinct;
+    private readonly double _byChance;
+    private readonly int[] _shuffled;
+
+    public SuspectColumns(double[] target, bool hasClasses)
+    {
+        var (counts, ranks, rows) = (target.CountBy(value => value).ToList(), new Dictionary<double, double>(), 0.0);
+        foreach (var (value, count) in counts.OrderBy(count => count.Key))
+            (ranks[value], rows) = (rows + count / 2.0, rows + count);
+
+        (_target, _hasClasses, _distinct) = (Array.ConvertAll(target, value => ranks[value]), hasClasses, counts.Count);
+        _byChance = hasClasses
+            ? 1 - counts.Sum(count => count.Value / rows * (count.Value / rows))
+            : 2 * _target.Sum(rank => (rank - rows / 2) * (rank - rows / 2)) / rows;
+        // In a file that is sorted by its target, rows with equal values would be neighbors of their own class.
+        _shuffled = [.. Enumerable.Range(0, target.Length).OrderBy(row => SurveyPass.Scatter(row))];
+    }
+
+    /// <summary>Whether a column has another integer in every row, and is unlikely to be a quantity such as a price.</summary>
+    public static bool IsId(string name, double[] values)
+    {
+        var seen = new HashSet<double>();
+        values = Array.FindAll(values, value => !double.IsNaN(value));
+        if (values.Length < MinRows || !Array.TrueForAll(values, value => double.IsInteger(value) && seen.Add(value)))
+            return false;
+
+        var expectedRepeats = (double)values.Length * values.Length / (2 * (values.Max() - values.Min()));
+        return expectedRepeats >= 5 || values.Length >= 5000 || IdName().IsMatch(name) || values.SequenceEqual(values.Order());
+    }
+
+    /// <summary>Whether this column alone determines the target. A missing value counts as a value.</summary>
+    public bool GivesTargetAway(double[] values, bool isCategory)
+    {
+        if (values.Length < MinRows || _distinct < 2)
+            return false;
+        if (_hasClasses && (MarksOneClass(values, isMissing: true) || MarksOneClass(values, isMissing: false)))
+            return true;
+
+        var (order, pairs, changes) = (_shuffled.OrderBy(row => values[row]).ToArray(), 0, 0.0);
+        foreach (var (row, next) in order.Zip(order.Skip(1)).Where(two => !isCategory || values[two.First].Equals(values[two.Second])))
+        {
+            var distance = Math.Max(0, Math.Abs(_target[row] - _target[next]) - (_hasClasses ? 0 : 1));
+            (pairs, changes) = (pairs + 1, changes + (_hasClasses ? Math.Sign(distance) : distance * distance));
+        }
+
+        var (expected, needed) = (pairs * _byChance, _hasClasses && !isCategory ? _distinct - 1 : 0);
+        return 2 * pairs >= values.Length
+            && expected >= Math.Max(2 * MinRowsOfClass, 4 * needed)
+            && changes - needed <= expected * (_hasClasses ? MaxClassChanges : MaxRankChanges);
+    }
+
+    // Whether the rows with, or without, a value are nearly all rows of one class and no others.
+    private bool MarksOneClass(double[] values, bool isMissing)
+    {
+        double[] marked = [.. _target.Where((_, row) => double.IsNaN(values[row]) == isMissing)];
+        return Math.Min(marked.Length, values.Length - marked.Length) >= MinRowsOfClass
+            && !marked.AsSpan().ContainsAnyExcept(marked[0])
+            && marked.Length >= 0.9 * _target.AsSpan().Count(marked[0]);
+    }
+
+    [GeneratedRegex(@"(?i:(^|[\W_])(id|key|no|nr|number))$|(Id|ID|Key|No|Number)$")]
+    private static partial Regex IdName();
+}

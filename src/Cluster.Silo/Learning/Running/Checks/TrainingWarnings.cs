@@ -1,0 +1,94 @@
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Warns of what makes a model look better than it is.</summary>
+internal static class TrainingWarnings
+{
+    private const int MaxColumns = 10;
+
+    /// <summary>Surveys the columns that a model takes as numbers and categories.</summary>
+    public static async Task<(SeenValues[]? Seen, string[] Warnings)> SurveyAsync(
+        Trainer trainer, OpenTable table, long rows, bool hasClasses)
+    {
+        var (learner, features, target) = (trainer.Learner, trainer.View.Features, trainer.View.Target);
+        int[] used = [.. features.Numbers.SkipLast(features.Dates.Length), .. features.Categories.Select(category => category.Index)];
+        if (used.Length == 0 || table.Source.Media is not null)
+            return (null, []);
+
+        learner.Step = "checks";
+        var view = learner.View(table, new Preparation(used, []), target);
+        var survey = await learner.TrainAsync(trainer.Workers, new SurveyPass(rows), view, isNoted: false);
+        var warnings = await Task.Run(() => OfColumns().Take(MaxColumns).ToArray(), trainer.CancellationToken);
+        return ([.. survey.Range.Columns.Select(SeenValues.Of)], warnings);
+
+        IEnumerable<string> OfColumns()
+        {
+            // A model of one column is meant to learn the target from it.
+            var hasChoice = target is not null && features.UsedColumns().Count() > 1;
+            var suspects = hasChoice ? new SuspectColumns(survey.Sample.Join(used.Length), hasClasses) : null;
+            foreach (var (place, column) in used.Select(index => table.Source.Columns[index]).Index())
+            {
+                var (values, isCategory) = (survey.Sample.Join(place), column.Kind == SourceColumnKind.Category);
+                if (!isCategory && column.Warning is null && SuspectColumns.IsId(column.Name, values))
+                {
+                    yield return $"Column '{column.Name}' has a different integer in every row, like a row number or an ID. "
+                        + "What the model learns from it does not hold for new rows. Drop it (--drop) unless it is a quantity.";
+                }
+                else if (suspects?.GivesTargetAway(values, isCategory) == true)
+                {
+                    yield return $"Column '{column.Name}' gives the target away by itself. "
+                        + "If it is only known after the outcome, the scores are too good: drop it (--drop).";
+                }
+
+                if (isCategory && features.Encoder!.IsOrdinal && column is { Categories.Length: > FeatureBins.Missing, Warning: null })
+                {
+                    var known = features.Encoder.Categories[^(used.Length - place)].Append(double.NaN).ToHashSet();
+                    if (100 * values.Count(value => !known.Contains(value)) / Math.Max(1, values.Length) is >= 10 and var percent)
+                    {
+                        yield return $"In {percent}% of the rows, column '{column.Name}' has a category that is too rare to learn from. "
+                            + "The model treats it as a missing value. Merge such categories, or train on more rows.";
+                    }
+                }
+            }
+        }
+    }
+
+    public static IEnumerable<string> OfClasses(string[] classes) => classes
+        .GroupBy(name => name.Trim(), StringComparer.OrdinalIgnoreCase).Where(same => same.Count() > 1).Take(MaxColumns)
+        .Select(same => $"The classes '{string.Join("' and '", same)}' differ only in case or spaces, and the model keeps them apart. "
+            + "If they mean the same, correct the table, or use lower(trim(...)) in a query.");
+
+    /// <summary>Describes losses that end far above their minimum; otherwise returns null.</summary>
+    public static string? Divergence(double[] losses) => losses is [var first, .., var last] && last > 1.5 * losses.Min() + 0.05 * first
+        ? FormattableString.Invariant($"The training has diverged: its loss rose from {losses.Min():G3} to {last:G3}.")
+        : null;
+
+    /// <summary>Compares a score with the best constant prediction.</summary>
+    public static IEnumerable<string> OfScore(ModelScore score)
+    {
+        if (score.MeanSquaredError > 0 && score is { Score: <= 0, Rows: > 1 })
+            yield return "The model does not beat the baseline: the mean of these rows predicts them at least as well.";
+        if (score.Classes.Count(one => one.Rows > 0) < 2)
+            yield break;
+
+        if (score.Score <= score.BaselineScore)
+        {
+            yield return $"The model does not beat the baseline: always predicting '{score.Classes.MaxBy(one => one.Rows)!.Name}' is at "
+                + "least as accurate. For a rare class, check its recall and precision.";
+        }
+        else if (score.LogLoss >= score.BaselineLogLoss)
+        {
+            yield return "The model's probabilities do not beat the baseline: the shares of the classes have a lower log loss.";
+        }
+
+        var missed = score.Classes.Where((one, i) => one.Rows > 0 && score.ConfusionMatrix.All(predicted => predicted[i] == 0)).ToList();
+        if (missed.Find(one => one.Name == Scores.OtherClasses) is { } unseen && missed.Remove(unseen))
+            yield return $"In {unseen.Rows:N0} of {score.Rows:N0} rows, the target is a class that did not occur in training.";
+        if (missed.Count > 0)
+        {
+            yield return $"The model never predicts '{string.Join("', '", missed.Take(MaxColumns).Select(one => one.Name))}'"
+                + $"{(missed.Count > MaxColumns ? " and others" : "")} for these rows. Try ClassWeight=balanced, or use the probabilities.";
+        }
+    }
+}

@@ -1,0 +1,116 @@
+using Cluster.Learning;
+
+namespace Cluster.Tests.Learning;
+
+[Collection(nameof(SharedLearningCluster))]
+public sealed class MisleadingTableTests(SharedLearningCluster shared) : PitfallTest(shared)
+{
+    [LongFact]
+    public async Task Auto_RareClass_RanksByRocAuc_OrByTheGivenMetric()
+    {
+        const string options = "--target churn --model auto --stratify --set ClassWeight=balanced --set NEstimators=20 --set MaxIter=20";
+
+        var fitted = await FitAsync(Table("rare.csv"), options);
+        var byLoss = await FitAsync(Table("rare.csv"), $"{options} --folds 2 --metric log-loss");
+
+        Assert.Equal("logistic", fitted.GetProperty("model").GetString());
+        Assert.Equal(0.63, fitted.GetProperty("rocAuc").GetDouble(), 0.01);
+        var losses = byLoss.GetProperty("ranking").EnumerateArray().Take(4).Select(model => model.GetProperty("metricScore").GetDouble());
+        Assert.Equal(losses.Order(), losses);
+    }
+
+    [Theory]
+    [InlineData("rare.csv --target churn --model logistic --stratify", "baseline: accuracy 0.944", "not beat", "never predicts 'yes'")]
+    [InlineData("rare.csv --target age --model tree", "baseline: R² 0", "does not beat the baseline")]
+    [InlineData("rare.csv --target age --metric roc-auc", "Use one of r2, mae, rmse")]
+    [InlineData("case.csv --target churn --model tree", "'No' and 'no' differ only in case", "'Yes' and 'yes'")]
+    [InlineData("count.csv --target sold --model tree", "--task regression")]
+    [InlineData("count.csv --target sold --model boosting --set EarlyStopping=true", "' has one training row")]
+    [InlineData("inf.csv --target y --model boosting", "100 iterations")]
+    [InlineData("rare.csv --target age --model boosting --set LearningRate=3 --set EarlyStopping=true", "has diverged")]
+    [InlineData("hindi.csv --target team --text text", "set Analyzer=char")]
+    [InlineData("hindi.csv --target team --text text --set Analyzer=char --set NgramRange=1,3", "accuracy 1 on")]
+    [InlineData("shops256.csv --target y --model boosting", "R² 0.9")]
+    public async Task Fit_SaysWhatTheUserMustKnow(string command, params string[] words)
+    {
+        var run = await RunAsync(["fit", Table(command.Split(' ')[0]), .. command.Split(' ')[1..]]);
+
+        Assert.All(words, word => Assert.Contains(word, run.Output + run.Error));
+    }
+
+    [Theory]
+    [InlineData("iris", "target", "logistic")]
+    [InlineData("breast_cancer", "target", "logistic --scale")]
+    [InlineData("diabetes", "target", "ridge")]
+    [InlineData("penguins", "species", "boosting")]
+    public async Task Fit_SoundTable_HasNoWarning(string table, string target, string model) =>
+        Assert.Equal("", Warnings(await FitAsync(LearningCluster.File($"{table}.csv"), $"--target {target} --model {model}")));
+
+    [Fact]
+    public async Task RowNumber_IsReportedInTraining_AndOtherNumbersInPredictions()
+    {
+        var fitted = await FitAsync(Table("id.csv"), "--target y --model logistic --publish ids");
+
+        Assert.Contains("Column 'id' has a different integer in every row", Warnings(fitted));
+        Assert.Contains("200 of 200 rows, column 'id' has a value far", Warnings(await PredictAsync("ids", Table("id_new.csv"))));
+        Assert.Contains("'id' has a value far outside", (await RunAsync("predict", "ids", "id=100001", "x=0")).Error);
+        Assert.Equal("", (await RunAsync("predict", "ids", "id=700", "x=0")).Error);
+    }
+
+    [Theory]
+    [InlineData("y", "refund", "status", "days")]
+    [InlineData("price", "tax")]
+    public async Task Fit_ColumnsThatGiveTheTargetAway_AreNamed(string target, params string[] leaks)
+    {
+        var random = new Random(1);
+        var rows = Enumerable.Range(0, 3000).Select(i => (IsLost: i < 200, Price: random.Next(500), Some: random.Next(9))).Select(row =>
+            $"{(row.IsLost ? $"yes,{row.Some},closed,{20 + row.Some}" : $"no,,open,{row.Some}")},"
+            + $"{row.Price},{row.Price * 0.19},t{row.Some}");
+
+        var fitted = await FitAsync(Write(rows.Prepend("y,refund,status,days,price,tax,town")), $"--target {target} --model tree");
+
+        var named = Warnings(fitted).Split('\n').Where(line => line.Contains("gives the target away")).Select(line => line.Split('\'')[1]);
+        Assert.Equal(leaks.Order(), named.Order());
+    }
+
+    [Theory]
+    [InlineData("logistic --set SimpleImputer.Strategy=median")]
+    [InlineData("boosting")]
+    public async Task EmptyCell_ThatTrainingDidNotHave_IsPredictedWithAWarning(string model)
+    {
+        await FitAsync(Table("rare.csv"), $"--target churn --publish gaps --model {model}");
+
+        Assert.Contains("In 1 of 2 rows, column 'monthly' has no value", Warnings(await PredictAsync("gaps", Table("gap.csv"))));
+        Assert.Contains("nor has any other", Assert.Single((await Client.Models.PredictAsync("gaps", new { }, Token)).Warnings));
+    }
+
+    [LongFact]
+    public async Task UnseenCategory_IsReportedByLists_Jobs_AndTheTestScore()
+    {
+        var (train, test) = (Write("town,y", "a,no", "b,yes"), Write("town,y", "a,no", "c,yes"));
+        var pipeline = new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new LogisticRegression());
+        var model = await FitAsync(pipeline, await ReadAsync(train));
+        await Client.Models.PublishAsync("towns", model, Token);
+        var (warnings, items) = (new List<string>(), Client.Data.ReadCsv<Visit>(test));
+        model.Warning += (_, warning) => warnings.Add(warning);
+
+        await model.PredictAsync(await ReadAsync(test), Token);
+        await model.PredictProbabilitiesAsync(await ReadAsync(test), Token);
+        warnings.Add((await RunAsync("fit", train, "--target", "y", "--test", test)).Error);
+        foreach (var made in new[] { items.Predict("towns"), items.Distinct().Predict("towns") })
+            warnings.AddRange((await made.Select(one => one.Label).WriteJsonAsync(Path.Combine(Folder, "out.json"), Token)).Warnings);
+
+        Assert.Equal(5, warnings.Count(warning => warning.Contains("'c'")));
+    }
+
+    [Fact]
+    public async Task KMeans_CentersFarFromZero_PrintDifferently()
+    {
+        var run = await RunAsync("kmeans", Table("offset.csv"), "--clusters", "3");
+
+        var centers = run.Output.Trim().Split('\n')[^1].Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..];
+        Assert.Equal(3, centers.Distinct().Count());
+    }
+
+    public sealed record Visit(string Town);
+}
