@@ -30,7 +30,6 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await training.GetByLabel("Publish as").FillAsync("penguins");
         await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(training).ToContainTextAsync("Published version 1 of penguins");
-        (await cluster.Http.PostAsJsonAsync("api/sql", new { query = "DROP TABLE birds", write = true }, Cancel)).EnsureSuccessStatusCode();
 
         var models = tab.Region("Models");
         await models.GetByText("penguins").First.ClickAsync();
@@ -41,10 +40,11 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(models.Locator(".learn-answer")).ToHaveTextAsync("Adelie");
         await Expect(tab.Region("Training runs")).ToContainTextAsync("RandomForestClassifier");
         await Expect(training).ToContainTextAsync("Baseline: accuracy 0.");
-        await models.GetByLabel("Table or files with new rows").FillAsync(Repository.Table("penguins.csv"));
+        await models.GetByLabel("Table or files with new rows").FillAsync("birds");
         await models.GetByRole(AriaRole.Button, new() { Name = "Compare versions" }).ClickAsync();
         await Expect(models.Locator("[data-label='On new rows']")).ToContainTextAsync("ROC AUC");
         await Expect(models).ToContainTextAsync("species from 7 inputs, on 258 rows of birds");
+        (await cluster.Http.PostAsJsonAsync("api/sql", new { query = "DROP TABLE birds", write = true }, Cancel)).EnsureSuccessStatusCode();
         await tab.ShootBothWidthsAsync("learning-model");
 
         using var answer = await cluster.Http.PostAsJsonAsync(
