@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 
 namespace Cluster.Learning;
 
@@ -19,16 +20,16 @@ public sealed record PublishedModel(
 public sealed record ModelVersion(
     [property: Id(0)] int Number, [property: Id(1)] string Kind, [property: Id(2)] DateTimeOffset Published, [property: Id(3)] long Bytes)
 {
-    /// <summary>Gets what the version predicts and where it came from, or null if release 0.3.0 or earlier published it.</summary>
+    // As a string, it keeps the record's value equality and the released constructor of its generated codec.
     [Id(4)]
-    public ModelOrigin? Origin { get; init; }
+    private readonly string? _origin;
 
-    /// <summary>Compares two versions without their <see cref="Origin"/>, whose lists have no value equality.</summary>
-    public bool Equals(ModelVersion? other) =>
-        other is not null && (Number, Kind, Published, Bytes) == (other.Number, other.Kind, other.Published, other.Bytes);
-
-    /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Number, Published);
+    /// <summary>Gets what the version predicts and where it came from, or null if release 0.3.0 or earlier published it.</summary>
+    public ModelOrigin? Origin
+    {
+        get => _origin is null ? null : JsonSerializer.Deserialize<ModelOrigin>(_origin);
+        init => _origin = value is null ? null : JsonSerializer.Serialize(value);
+    }
 }
 
 /// <summary>Describes what a version of a model predicts and where it came from.</summary>
@@ -38,14 +39,13 @@ public sealed record ModelVersion(
 /// <param name="Rows">The number of training rows, or null for a model from another tool.</param>
 /// <param name="Scores">The <see cref="ModelScore.ToMetrics"/> that it was published with, if any.</param>
 /// <param name="Warnings">How its inputs or target differ from those of the version that it replaced.</param>
-[GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelOrigin")]
 public sealed record ModelOrigin(
-    [property: Id(0)] string? Target,
-    [property: Id(1)] IReadOnlyList<string> Inputs,
-    [property: Id(2)] string? Source,
-    [property: Id(3)] long? Rows,
-    [property: Id(4)] IReadOnlyDictionary<string, double> Scores,
-    [property: Id(5)] IReadOnlyList<string> Warnings);
+    string? Target,
+    IReadOnlyList<string> Inputs,
+    string? Source,
+    long? Rows,
+    IReadOnlyDictionary<string, double> Scores,
+    IReadOnlyList<string> Warnings);
 
 /// <summary>The score of a version of a published model on some rows.</summary>
 /// <param name="Version">The version.</param>
