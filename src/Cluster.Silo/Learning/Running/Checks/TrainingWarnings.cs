@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -8,19 +9,25 @@ internal static class TrainingWarnings
     private const int MaxColumns = 10;
 
     /// <summary>Surveys the columns that a model takes as numbers and categories.</summary>
-    public static async Task<(SeenValues[]? Seen, string[] Warnings)> SurveyAsync(
-        Trainer trainer, OpenTable table, long rows, bool hasClasses)
+    public static async Task<Findings> SurveyAsync(Trainer trainer, OpenTable table, long rows, bool hasClasses)
     {
         var (learner, features, target) = (trainer.Learner, trainer.View.Features, trainer.View.Target);
         int[] used = [.. features.Numbers.SkipLast(features.Dates.Length), .. features.Categories.Select(category => category.Index)];
         if (used.Length == 0 || table.Source.Media is not null)
-            return (null, []);
+            return new(null, []);
+
+        var part = learner.NextPart();
+        if (learner.Recall<Findings>(part) is Trained<Findings> noted)
+            return noted.Model;
 
         learner.Step = "checks";
-        var view = learner.View(table, new Preparation(used, []), target);
-        var survey = await learner.TrainAsync(trainer.Workers, new SurveyPass(rows), view, isNoted: false);
+        var work = new PassWork<TableSurvey>(learner.View(table, new Preparation(used, []), target), new SurveyPass(rows));
+        var survey = (TableSurvey?)await learner.ComputeAsync(trainer.Workers, work, table.Source)
+            ?? throw new TableException("The table has no rows to learn from.");
         var warnings = await Task.Run(() => OfColumns().Take(MaxColumns).ToArray(), trainer.CancellationToken);
-        return ([.. survey.Range.Columns.Select(SeenValues.Of)], warnings);
+        var findings = new Findings([.. survey.Range.Columns.Select(SeenValues.Of)], warnings);
+        learner.Journal.Note(new NotedStep(part, learner.Rounds, new Trained<Findings>(findings)));
+        return findings;
 
         IEnumerable<string> OfColumns()
         {
@@ -92,3 +99,6 @@ internal static class TrainingWarnings
         }
     }
 }
+
+/// <summary>What a survey of the training rows found. The journal keeps this instead of the sample.</summary>
+internal sealed record Findings(SeenValues[]? Seen, string[] Warnings);
