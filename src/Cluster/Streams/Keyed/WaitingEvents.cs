@@ -23,25 +23,12 @@ internal sealed class WaitingEvents
     /// <summary>Removes the events up to a watermark. The action gets each time and stamp, and a reader positioned at the kind.</summary>
     public void Take(long watermark, Action<long, ArraySegment<byte>, RowReader> take)
     {
-        List<(Run Run, Rank Rank)> due = [];
-        while (_runs.TryPeek(out _, out var first) && first.Time <= watermark)
-            due.Add((_runs.Dequeue(), first));
-
-        // Moving numbers in a heap needs no write barriers. A sorted array is a heap already.
-        var runs = due.ToArray();
-        (long Time, int Run)[] heap = [.. runs.Select((run, index) => (run.Rank.Time, index))];
-        for (var count = heap.Length; count > 0; Count--)
+        for (; _runs.TryPeek(out var run, out var first) && first.Time <= watermark; Count--)
         {
-            var index = heap[0].Run;
-            var (run, rank) = runs[index];
             run.Records.Position += sizeof(long);
             run.Records.ReadCount();
-            take(rank.Time, rank.Stamp, run.Records);
-            var isDue = --run.Count > 0 && (rank = runs[index].Rank = run.NextRank(rank.Number)).Time <= watermark;
-            if (!isDue && run.Count > 0)
-                _runs.Enqueue(run, rank);
-            var moved = isDue ? (rank.Time, index) : heap[--count];
-            SiftDown(heap, count, moved, runs);
+            take(first.Time, first.Stamp, run.Records);
+            _ = --run.Count == 0 ? _runs.Dequeue() : _runs.DequeueEnqueue(run, run.NextRank(first.Number));
         }
     }
 
@@ -70,24 +57,6 @@ internal sealed class WaitingEvents
     {
         Add(stored, stamps, isOwn, watermark);
         _firstUnstored = _nextRun;
-    }
-
-    private static void SiftDown((long Time, int Run)[] heap, int count, (long Time, int Run) moved, (Run Run, Rank Rank)[] runs)
-    {
-        var place = 0;
-        for (var child = 1; child < count; place = child, child = 2 * child + 1)
-        {
-            child += child + 1 < count && IsBefore(heap[child + 1], heap[child]) ? 1 : 0;
-            if (!IsBefore(heap[child], moved))
-                break;
-            heap[place] = heap[child];
-        }
-
-        heap[place] = moved;
-
-        [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        bool IsBefore((long Time, int Run) one, (long Time, int Run) other) =>
-            one.Time == other.Time ? runs[one.Run].Rank.CompareTo(runs[other.Run].Rank) < 0 : one.Time < other.Time;
     }
 
     private void Add(byte[] block, byte[]? stamps, Func<int, bool>? isOwn, long after)
