@@ -82,6 +82,7 @@ public sealed class ClusterModels
         await UploadAsync(name, onnx, options ?? new OnnxOptions(), null, null, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Scores the served version of a model and its ten newest ones on a table. The result has the newest first.</summary>
+    /// <remarks>The call does not detect rows that a version was trained on. Such rows make its score too good.</remarks>
     /// <param name="name">The name of the model.</param>
     /// <param name="table">Rows with the inputs and the target. Those without a target are left out, unless the table is split.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>

@@ -54,7 +54,7 @@ internal sealed record SeenValues(double Min, double Max, bool HasMissing, bool 
         return true;
     }
 
-    // Farther from the range than the range is wide.
+    // A value is far if its distance from the range exceeds the range's width.
     private bool IsFar(double value) =>
         (value < Min - (Max - Min) || value > Max + (Max - Min)) && !(HasInfinity && double.IsInfinity(value));
 }

@@ -40,7 +40,7 @@ internal sealed record KeyedSplit(TableSource Source, int Column) : Work
 
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
-        // Two groups with the same hash only stay together.
+        // A hash collision is harmless: both groups go to the same side.
         var keys = Source.Columns[Column].IsLoaded
             ? memory.Columns(Source, unit, () => Source.Load(unit))[Column]
             : [.. ManyCategories.Load(Source, unit, Column)
