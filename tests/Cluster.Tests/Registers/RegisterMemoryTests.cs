@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Tests.Locks;
@@ -17,7 +18,7 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
     {
         Measure(Write);
         var written = Write();
-        Measure(() => new RegisterReplica(1, written.Capture()));
+        Measure(() => new RegisterReplica(1, written.Capture().Select(entry => JournalCodec.Decode(JournalCodec.Encode(0, entry)).Entry)));
         GC.KeepAlive(written);
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Cluster.Silo.Registers.Convergent;
 
@@ -33,6 +34,7 @@ internal static class Fingerprint
     public static ulong Of(long value) => Mix((ulong)value + 0x9E3779B97F4A7C15);
 
     /// <summary>Combines two hashes. The result depends on their order.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong Combine(ulong first, ulong second) => Mix(first * 31 + second);
 
     private static ulong Continue(ulong hash, string text)
@@ -42,6 +44,7 @@ internal static class Fingerprint
         return Mix(hash);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Mix(ulong z)
     {
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Registers.Repair;
 using Cluster.Silo.Storage.Log;
@@ -60,13 +61,9 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     internal static (DurableReplicas Replicas, WriteAheadLog Log) Open(
         ILogDirectory directory, WriteAheadLogOptions options, ILogger logger, bool flushes)
     {
-        var replicas = new RegisterReplica?[RegisterShards.Durable];
-        var log = WriteAheadLog.Open(directory, options, (stream, payload) =>
-        {
-            var (shard, entry) = JournalCodec.DecodeRecord(stream, payload);
-            (replicas[shard] ??= new RegisterReplica(0, [])).Replay(entry);
-        }, logger, flushes);
-        return (new DurableReplicas(log, replicas), log);
+        var replay = new ShardReplay();
+        var log = WriteAheadLog.Open(directory, options, replay.Add, logger, flushes, replay.Apply);
+        return (new DurableReplicas(log, replay.Replicas), log);
     }
 
     /// <summary>Handles a proposer's request. The task completes when the response may be sent.</summary>
@@ -161,10 +158,10 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         _log.Full is { } full ? GetEpochsWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.GetEpochs());
 
     /// <summary>Called under the shard's lock when a replica learns a decided value, before that value is durable.</summary>
-    public Action<int, string, Versioned>? Decided { get; set; }
+    public Action<int, string, ValueView>? Decided { get; set; }
 
     /// <summary>Called under the shard's lock when a replica accepts a value, which may never be decided.</summary>
-    public Action<string, Versioned>? Accepted { get; set; }
+    public Action<string, ValueView>? Accepted { get; set; }
 
     /// <inheritdoc cref="DurableShard.Touched"/>
     public Action<int, string>? Touched { get; set; }
@@ -180,11 +177,11 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <summary>The epochs that the replicas on this silo's disk know.</summary>
     public IReadOnlyList<long> Epochs => [.. Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).Select(shard => shard.Epoch)];
 
-    /// <summary>All decided values, by shard and name.</summary>
-    public IEnumerable<(int Shard, string Register, Versioned Value)> AllDecided() => Existing.SelectMany(shard => shard.AllDecided());
+    /// <summary>Reports each register's decided value, and then any accepted one, as if they had just arrived.</summary>
+    public void NotifyAll() => Parallel.ForEach(Existing, shard => shard.NotifyAll());
 
-    /// <summary>All values that are accepted and not known to be decided.</summary>
-    public IEnumerable<(string Register, Versioned Value)> AllAccepted() => Existing.SelectMany(shard => shard.AllAccepted());
+    /// <inheritdoc cref="DurableShard.HasUndecided"/>
+    public bool HasUndecided() => Existing.Any(shard => shard.HasUndecided());
 
     /// <summary>Returns the local state of a register, which may not be durable yet.</summary>
     public RegisterState Peek(int shard, string register) => Shard(shard).Peek(register);
@@ -229,9 +226,9 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     private IEnumerable<LogRecord> Capture() =>
         Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).SelectMany(shard => shard.Capture());
 
-    private void OnDecided(int shard, string register, Versioned value) => Decided?.Invoke(shard, register, value);
+    private void OnDecided(int shard, string register, ValueView value) => Decided?.Invoke(shard, register, value);
 
     private void OnTouched(int shard, string register) => Touched?.Invoke(shard, register);
 
-    private void OnAccepted(string register, Versioned value) => Accepted?.Invoke(register, value);
+    private void OnAccepted(string register, ValueView value) => Accepted?.Invoke(register, value);
 }

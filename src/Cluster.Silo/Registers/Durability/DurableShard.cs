@@ -5,7 +5,7 @@ using Cluster.Silo.Storage.Log;
 namespace Cluster.Silo.Registers.Durability;
 
 /// <summary>Wraps one shard's replica and tracks which changes are durable. Without a log, all changes count as durable.</summary>
-internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAheadLog? log, Action<int, string, Versioned> decided)
+internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAheadLog? log, Action<int, string, ValueView> decided)
 {
     [ThreadStatic]
     private static ByteWriter? _bytes;
@@ -90,12 +90,13 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     }
 
     /// <summary>Called under the lock when the replica accepts a value, which may never be decided.</summary>
-    public Action<string, Versioned>? Accepted { get; set; }
+    public Action<string, ValueView>? Accepted { get; set; }
 
-    public IReadOnlyList<(string Register, Versioned Value)> AllAccepted()
+    /// <summary>Whether a value is accepted and not known to be decided.</summary>
+    public bool HasUndecided()
     {
         lock (_gate)
-            return [.. replica.Undecided];
+            return replica.All.Any(held => held.State.Open is not null);
     }
 
     /// <summary>Called under the lock with the shard and name of each register that accepts a proposal or a decided value.</summary>
@@ -126,8 +127,19 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return replica.Trace(register, change);
     }
 
-    public IEnumerable<(int Shard, string Register, Versioned Value)> AllDecided() =>
-        Freeze().Select(register => (shard, register.Key, register.Value.Current));
+    /// <inheritdoc cref="DurableReplicas.NotifyAll"/>
+    public void NotifyAll()
+    {
+        lock (_gate)
+        {
+            foreach (var (register, state) in replica.All)
+            {
+                decided(shard, register, state.Current);
+                if (state.Open is { } open)
+                    Accepted?.Invoke(register, new ValueView(open.Result));
+            }
+        }
+    }
 
     private (TResponse Response, Task? Durable) Respond<TResponse>(ReplicaResult<TResponse> result)
     {
@@ -169,9 +181,9 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
                 _ => null,
             };
             if (register is not null)
-                decided(shard, register, replica.Peek(register).Current);
+                decided(shard, register, replica.Current(register));
             else if (entry is AcceptedEntry accepted)
-                Accepted?.Invoke(accepted.Register, accepted.Proposal.Result);
+                Accepted?.Invoke(accepted.Register, new ValueView(accepted.Proposal.Result));
             if ((register ?? (entry as AcceptedEntry)?.Register) is { } touched)
                 Touched?.Invoke(shard, touched);
         }

@@ -52,7 +52,7 @@ internal static class JournalCodec
                 break;
             case InstalledEntry installed:
                 Begin(writer, Kind.Installed, installed.Register);
-                writer.Write(installed.State);
+                installed.State.WriteTo(writer);
                 break;
             case EpochEntry epoch:
                 writer.Write((byte)Kind.Epoch);
@@ -90,7 +90,7 @@ internal static class JournalCodec
             Kind.Promised => new PromisedEntry(reader.ReadString(), reader.ReadBallot()),
             Kind.Accepted => new AcceptedEntry(reader.ReadString(), reader.ReadProposal()),
             Kind.Chosen => new ChosenEntry(reader.ReadString(), reader.ReadCarstamp()),
-            Kind.Installed => new InstalledEntry(reader.ReadString(), reader.ReadState()),
+            Kind.Installed => new InstalledEntry(reader.ReadString(), PackedState.Read(ref reader)),
             Kind.Epoch => new EpochEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64()),
             Kind.Floor => new FloorEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64()),
             Kind.Sweep => new SweepEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64(), reader.ReadCompactInt64()),
@@ -122,6 +122,9 @@ internal static class JournalCodec
         var (shard, key, state) = ConvergentCodec.DecodeRecord(bytes);
         return (shard, new MergedEntry(key, state));
     }
+
+    /// <summary>Reads the shard of a log record. Both streams begin with it.</summary>
+    public static int ShardOf(ReadOnlySpan<byte> record) => new ByteReader(record).ReadCompactInt32();
 
     private static void Begin(ByteWriter writer, Kind kind, string register)
     {

@@ -7,9 +7,13 @@ namespace Cluster.Silo.Registers.Layout;
 /// <summary>Reads the format of <see cref="ByteWriter"/>.</summary>
 internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
+    private const int MaxNumberLength = 10;
+
     private ReadOnlySpan<byte> _left = bytes;
 
     public readonly bool IsAtEnd => _left.IsEmpty;
+
+    public readonly ReadOnlySpan<byte> Rest => _left;
 
     public byte ReadByte() => Take(1)[0];
 
@@ -17,19 +21,8 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public long ReadInt64() => BinaryPrimitives.ReadInt64LittleEndian(Take(sizeof(long)));
 
-    public long ReadCompactInt64()
-    {
-        var value = 0UL;
-        for (var shift = 0; shift < 64; shift += 7)
-        {
-            var next = ReadByte();
-            value |= (ulong)(next & 0x7F) << shift;
-            if (next < 0x80)
-                return (long)value;
-        }
-
-        throw new FormatException("A number takes more than ten bytes.");
-    }
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public long ReadCompactInt64() => _left is [< 0x80, ..] ? Take(1)[0] : ReadLongCompact();
 
     public int ReadCompactInt32()
     {
@@ -52,6 +45,23 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
         var length = ReadCompactInt32();
         value = length < 0 ? default : Take(length);
         return length >= 0;
+    }
+
+    private long ReadLongCompact()
+    {
+        var left = _left;
+        var value = 0UL;
+        for (var index = 0; index < left.Length && index < MaxNumberLength; index++)
+        {
+            value |= (ulong)(left[index] & 0x7F) << (7 * index);
+            if (left[index] < 0x80)
+            {
+                _left = left[(index + 1)..];
+                return (long)value;
+            }
+        }
+
+        throw left.Length < MaxNumberLength ? Truncated(left.Length + 1, left.Length) : new("A number takes more than ten bytes.");
     }
 
     /// <exception cref="FormatException">Too few bytes remain.</exception>

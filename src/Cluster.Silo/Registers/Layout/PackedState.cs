@@ -11,6 +11,8 @@ internal readonly struct PackedState
     /// <summary>Larger values stay unpacked, because each read of a packed state copies its value.</summary>
     private const int LargestPackedValue = 2048;
 
+    private static readonly byte[] InitialBytes = new PackedState(RegisterState.Initial).Bytes(new ByteWriter()).ToArray();
+
     [ThreadStatic]
     private static ByteWriter? _writer;
 
@@ -31,25 +33,41 @@ internal readonly struct PackedState
             if (_held is RegisterState state)
                 return new ValueView(state.Current);
             var reader = new ByteReader((byte[])_held);
-            var version = reader.ReadCarstamp();
-            reader.ReadInt64();
-            var number = reader.ReadCompactInt64();
-            var isPresent = reader.TryReadBytes(out var value);
-            return new ValueView(version, number, isPresent, value);
+            return ReadCurrent(ref reader);
         }
     }
 
     /// <summary>The value of the open proposal, or else the decided one.</summary>
     public ValueView Latest => Open is { } open ? new ValueView(open.Result) : Current;
 
-    /// <summary>Reads the layout of the log.</summary>
-    public static RegisterState Unpack(ReadOnlySpan<byte> bytes)
+    public bool IsPacked => _held is byte[];
+
+    public bool IsInitial => _held is byte[] bytes ? bytes.AsSpan().SequenceEqual(InitialBytes) : RegisterState.Initial.Equals(_held);
+
+    /// <summary>Reads the layout of the log. A state that <see cref="Pack"/> would pack is only checked and copied.</summary>
+    /// <exception cref="FormatException">The state is malformed.</exception>
+    public static PackedState Read(ref ByteReader reader)
     {
-        var reader = new ByteReader(bytes);
-        return reader.ReadState();
+        var start = reader;
+        var isSmall = ReadCurrent(ref reader).Value.Length <= LargestPackedValue;
+        reader.ReadBallot();
+        if (reader.ReadBoolean() || !isSmall)
+        {
+            reader = start;
+            return new PackedState(reader.ReadState());
+        }
+
+        reader.ReadRecent();
+        return new PackedState(start.Rest[..^reader.Rest.Length].ToArray());
     }
 
-    public RegisterState Unpack() => _held as RegisterState ?? Unpack((byte[])_held);
+    public RegisterState Unpack()
+    {
+        if (_held is RegisterState state)
+            return state;
+        var reader = new ByteReader((byte[])_held);
+        return reader.ReadState();
+    }
 
     /// <summary>Packs the state into an array, unless it has an accepted proposal or a large value.</summary>
     public PackedState Pack() => _held is RegisterState { Accepted: null, Current.Value: null or { Length: <= LargestPackedValue } }
@@ -57,13 +75,8 @@ internal readonly struct PackedState
         : this;
 
     /// <summary>The decided value or deletion; null when there is none.</summary>
-    public (Carstamp Version, byte[]? Value)? Decided()
-    {
-        var current = Current;
-        if (current.IsBlank)
-            return null;
-        return (current.Version, _held is RegisterState state ? state.Current.Value : current.IsPresent ? current.Value.ToArray() : null);
-    }
+    public (Carstamp Version, byte[]? Value)? Decided() =>
+        Current is { IsBlank: false } current ? (current.Version, current.AsArray()) : null;
 
     /// <summary>The state in the layout of the log, valid until <paramref name="scratch"/> is used again.</summary>
     public ReadOnlySpan<byte> Bytes(ByteWriter scratch)
@@ -74,15 +87,33 @@ internal readonly struct PackedState
         scratch.Write(state);
         return scratch.Written;
     }
+
+    /// <summary>Appends the state in the layout of the log.</summary>
+    public void WriteTo(ByteWriter writer)
+    {
+        if (_held is RegisterState state)
+            writer.Write(state);
+        else
+            writer.WriteBytes((byte[])_held);
+    }
+
+    private static ValueView ReadCurrent(scoped ref ByteReader reader)
+    {
+        var version = reader.ReadCarstamp();
+        reader.ReadInt64();
+        var number = reader.ReadCompactInt64();
+        var isPresent = reader.TryReadBytes(out var value);
+        return new ValueView(version, number, isPresent, value);
+    }
 }
 
 /// <summary>A <see cref="Versioned"/> value whose bytes are not copied.</summary>
 internal readonly ref struct ValueView(Carstamp version, long madeAt, bool isPresent, ReadOnlySpan<byte> value)
 {
+    private readonly byte[]? _array;
+
     public ValueView(Versioned held)
-        : this(held.Version, held.Author.Number, held.Value is not null, held.Value)
-    {
-    }
+        : this(held.Version, held.Author.Number, held.Value is not null, held.Value) => _array = held.Value;
 
     public Carstamp Version => version;
 
@@ -95,4 +126,7 @@ internal readonly ref struct ValueView(Carstamp version, long madeAt, bool isPre
 
     /// <summary>See <see cref="Versioned.IsBlank"/>.</summary>
     public bool IsBlank => !isPresent && version is { Writer: 0, Step: 0 };
+
+    /// <summary>Returns the bytes, or null if the register is absent. Only a packed value is copied.</summary>
+    public byte[]? AsArray() => isPresent ? _array ?? Value.ToArray() : null;
 }

@@ -24,7 +24,7 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
     private const int PromiseHeader = 1 + NameBytes + VersionBytes + sizeof(int);
     private const int RestoredHeader = 1 + VersionBytes;
 
-    public static bool IsPromise(byte[]? held) => held is [PromiseLayout, ..];
+    public static bool IsPromise(ReadOnlySpan<byte> held) => held is [PromiseLayout, ..];
 
     /// <summary>Strips the version header from a value that was restored after an abort.</summary>
     public static ReadOnlySpan<byte> WithoutVersion(ReadOnlySpan<byte> held) =>

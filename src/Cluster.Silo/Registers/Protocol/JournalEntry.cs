@@ -1,4 +1,5 @@
 using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Layout;
 
 namespace Cluster.Silo.Registers.Protocol;
 
@@ -21,7 +22,13 @@ internal sealed record AcceptedEntry(string Register, Proposal Proposal) : Journ
 internal sealed record ChosenEntry(string Register, Carstamp Version) : JournalEntry;
 
 /// <summary>A register's state as transferred from a quorum of the previous configuration. The initial state removes it.</summary>
-internal sealed record InstalledEntry(string Register, RegisterState State) : JournalEntry;
+internal sealed record InstalledEntry(string Register, PackedState State) : JournalEntry
+{
+    public InstalledEntry(string register, RegisterState state)
+        : this(register, new PackedState(state))
+    {
+    }
+}
 
 /// <summary>
 /// The replica refuses epochs before <paramref name="Epoch"/>; its registers are complete as of <paramref name="Complete"/>.

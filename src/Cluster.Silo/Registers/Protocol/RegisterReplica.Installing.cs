@@ -63,17 +63,23 @@ internal sealed partial class RegisterReplica
             return;
         }
 
-        foreach (var register in _table.Names.Where(register => !IsOwn(register) && !merged.Registers.ContainsKey(register)).ToList())
+        var replaced = Enumerable.Range(0, MerkleTree.Leaves).Where(leaf => _table.HasLeaf(leaf) && !merged.IsOwn(leaf));
+        foreach (var register in replaced.SelectMany(_table.NamesIn).Where(register => !merged.Registers.ContainsKey(register)).ToList())
             Change(new InstalledEntry(register, RegisterState.Initial));
         foreach (var (register, sent) in merged.Registers)
         {
-            var own = _table.Find(register);
-            var state = own is not null && IsOwn(register) ? RegisterState.Merge([own, sent.Unpack()]) : sent.Unpack();
-            if (own is null || !state.IsSameAs(own))
+            if (_table.Find(register) is not { } own)
+            {
+                Change(new InstalledEntry(register, sent));
+                continue;
+            }
+
+            var state = IsOwn(register) ? RegisterState.Merge([own, sent.Unpack()]) : sent.Unpack();
+            if (!state.IsSameAs(own))
                 Change(new InstalledEntry(register, state));
 
             // The sources may have it only as a proposal. Weaker readers have seen it here, and must not see an older one.
-            if (own?.Current is { IsBlank: false } seen && seen.Version > state.Current.Version)
+            if (own.Current is { IsBlank: false } seen && seen.Version > state.Current.Version)
                 Change(new MergedEntry(Weak.KeyOf(register), ConvergentState.Of(seen.Version, seen.Value)));
         }
 

@@ -1,3 +1,4 @@
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Registers.Repair;
 
 namespace Cluster.Silo.Registers.Protocol;
@@ -51,9 +52,8 @@ internal sealed partial class RegisterReplica
     public IEnumerable<KeyValuePair<string, RegisterState>> Registers =>
         Freeze().OrderBy(register => register.Key, StringComparer.Ordinal);
 
-    /// <summary>The values that are accepted and not known to be decided, in no order.</summary>
-    public IEnumerable<(string Register, Versioned Value)> Undecided =>
-        _table.All.Where(held => held.State.Open is not null).Select(held => (held.Register, held.State.Open!.Result));
+    /// <summary>All registers, in no order. The replica must not change during the enumeration.</summary>
+    public IEnumerable<(string Register, PackedState State)> All => _table.All;
 
     /// <summary>The names of the registers that begin with a prefix, in no order.</summary>
     public string[] Names(string prefix) => [.. _table.Names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
@@ -74,7 +74,10 @@ internal sealed partial class RegisterReplica
             .. new JournalEntry[] { FloorEntry.Of(Floor), _sweep }.Except([FloorEntry.None, SweepEntry.None]),
             new EpochEntry(Epoch, CompleteEpoch),
         ];
-        return Freeze().Select(register => new InstalledEntry(register.Key, register.Value)).Concat(rest);
+
+        // In the order of leaves, so that a replica that loads them reads its memory in order when it compares or sends them.
+        var registers = Enumerable.Range(0, MerkleTree.Leaves).Where(_table.HasLeaf).SelectMany(_table.InLeaf).ToArray();
+        return registers.Select(held => new InstalledEntry(held.Register, held.State)).Concat(rest);
     }
 
     /// <summary>Applies an entry recovered from the log.</summary>
@@ -82,6 +85,9 @@ internal sealed partial class RegisterReplica
 
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
     public RegisterState Peek(string register) => _table.Find(register) ?? _table.Blank;
+
+    /// <summary>The decided value of a register, without a copy. It may not be durable yet.</summary>
+    public ValueView Current(string register) => _table.Current(register);
 
     /// <summary>Whether a change was chosen, as far as this replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
     public bool? Trace(string register, ProposedChange change) => _changes.Find(register, change);
@@ -194,11 +200,11 @@ internal sealed partial class RegisterReplica
                 }
 
                 break;
-            case InstalledEntry installed when installed.State == RegisterState.Initial:
+            case InstalledEntry { State.IsInitial: true } installed:
                 _table.Remove(installed.Register);
                 break;
             case InstalledEntry installed:
-                _table.Put(installed.Register, installed.State, EntryCount, isInUse: false);
+                _table.Install(installed.Register, installed.State, EntryCount);
                 break;
             case MergedEntry merged:
                 Weak.Merge(merged.Key, merged.State);

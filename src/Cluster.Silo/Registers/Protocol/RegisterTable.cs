@@ -15,6 +15,9 @@ internal sealed class RegisterTable
     private readonly Cell?[] _recent = new Cell?[64];
     private int _next;
 
+    // The digests of leaves since the last change; 0 if not computed. Each member of a new configuration compares all of them.
+    private ulong[]? _digests;
+
     /// <param name="prefix">The key prefix of its registers in the <see cref="WeakStore"/>.</param>
     public RegisterTable(char prefix)
     {
@@ -48,6 +51,8 @@ internal sealed class RegisterTable
 
     public RegisterState? Find(string register) => _table.Find(register)?.Value.State.Unpack();
 
+    public ValueView Current(string register) => _table.Find(register) is { } cell ? cell.Value.State.Current : new(Blank.Current);
+
     public int LeafOf(string register) => MerkleTree.LeafOf(Fingerprint.Of(Prefix, register));
 
     public bool HasLeaf(int leaf) => _table.HasLeaf(leaf);
@@ -71,26 +76,18 @@ internal sealed class RegisterTable
     public (Carstamp Version, byte[]? Value)? Decided(ReadOnlySpan<char> register) =>
         _table.Find(register)?.Value.State.Decided();
 
+    /// <summary>Stores the state of a register that is likely to change again soon.</summary>
     /// <param name="register">The register.</param>
     /// <param name="state">Its state from now on.</param>
     /// <param name="durableThrough">Null when answers need not wait for this change.</param>
-    /// <param name="isInUse">Whether it is likely to be changed again soon.</param>
-    public void Put(string register, RegisterState state, long? durableThrough, bool isInUse = true)
+    public void Put(string register, RegisterState state, long? durableThrough)
     {
-        var cell = _table.Find(register);
-        var before = cell is null ? null : Tally(cell, -1);
-        cell ??= _table.Add(register);
-        cell.Value.State = isInUse ? new PackedState(state) : new PackedState(state).Pack();
-        cell.Value.DurableThrough = durableThrough ?? cell.Value.DurableThrough;
-        if (Tally(cell, 1) is var after && after != before)
-        {
-            cell.ChangedAt = Weak.Clock?.Invoke() ?? 0;
-            Weak.StrongChanged(cell.Name, before, after);
-        }
-
-        if (isInUse && !cell.Value.IsRecent)
+        if (Store(register, new PackedState(state), durableThrough) is { Value.IsRecent: false } cell)
             MakeRecent(cell);
     }
+
+    /// <summary>Stores a state from a snapshot or a transfer.</summary>
+    public void Install(string register, PackedState state, long durableThrough) => Store(register, state.Pack(), durableThrough);
 
     public void Remove(string register)
     {
@@ -98,17 +95,37 @@ internal sealed class RegisterTable
             return;
         var before = Tally(cell, -1);
         _table.Remove(cell);
-        cell.Value.State = new PackedState(Blank);
+        (cell.Value.State, _digests) = (new PackedState(Blank), null);
         Weak.StrongChanged(register, before, null);
     }
 
     /// <summary>Equal for leaves with equal registers.</summary>
     public ulong DigestOf(int leaf, ByteWriter scratch)
     {
-        var digest = 0UL;
+        if (!HasLeaf(leaf))
+            return 0;
+        ref var digest = ref (_digests ??= new ulong[MerkleTree.Leaves])[leaf];
+        if (digest != 0)
+            return digest;
         foreach (var cell in _table.InLeaf(leaf))
             digest += Fingerprint.Combine(Fingerprint.Of(cell.Name), Fingerprint.OfWords(cell.Value.State.Bytes(scratch)));
         return digest;
+    }
+
+    private Cell Store(string register, PackedState state, long? durableThrough)
+    {
+        var cell = _table.Find(register);
+        var before = cell is null ? null : Tally(cell, -1);
+        cell ??= _table.Add(register);
+        (cell.Value.State, _digests) = (state, null);
+        cell.Value.DurableThrough = durableThrough ?? cell.Value.DurableThrough;
+        if (Tally(cell, 1) is var after && after != before)
+        {
+            cell.ChangedAt = Weak.Clock?.Invoke() ?? 0;
+            Weak.StrongChanged(cell.Name, before, after);
+        }
+
+        return cell;
     }
 
     private void MakeRecent(Cell cell)
@@ -125,9 +142,10 @@ internal sealed class RegisterTable
     {
         var state = cell.Value.State;
         var current = state.Current;
-        var bytes = sign * SizeOf(cell.Name, current.Value.Length + (state.Open?.Result.Value?.Length ?? 0));
+        var open = state.Open?.Result;
+        var bytes = sign * SizeOf(cell.Name, current.Value.Length + (open?.Value?.Length ?? 0));
         Bytes += bytes;
-        DeletedOrExpiringBytes += Garbage.IsDeletedOrExpiring(state.Latest.Value) ? bytes : 0;
+        DeletedOrExpiringBytes += Garbage.IsDeletedOrExpiring(open is null ? current.Value : open.Value) ? bytes : 0;
         return current.IsBlank ? null : current.Version;
     }
 

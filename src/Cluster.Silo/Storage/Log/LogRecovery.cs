@@ -11,7 +11,7 @@ namespace Cluster.Silo.Storage.Log;
 /// Applications Recover from fsync Failures?, ATC 2020). A single replica cannot distinguish damage to the last batch from a torn write
 /// (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
 /// </remarks>
-internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, bool notesStart = false)
+internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, bool notesStart = false, Action? replayed = null)
 {
     private readonly List<long> _segments = [];
     private ulong? _identity;
@@ -131,6 +131,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             }
             if (_last < _snapshot)
                 throw Missing(_last + 1);
+            replayed?.Invoke();
 
             // Record the start before truncating, which leaves no other trace.
             LogStart? start = notesStart ? new LogStart(_last, IsCut: end > reader.Offset).Note(directory) : null;

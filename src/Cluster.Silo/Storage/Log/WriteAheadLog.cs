@@ -78,14 +78,17 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
     public static WriteAheadLog Open(ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger) =>
         Open(directory, options, replay, logger, flushes: true);
 
-    /// <summary>For tests: without a flusher of its own, the log writes only when <see cref="FlushPending"/> is called.</summary>
+    /// <summary>
+    /// Without a flusher of its own, the log writes only when a test calls <see cref="FlushPending"/>. An owner that buffers the records
+    /// finishes in <paramref name="replayed"/>, so that a record that it cannot read stops the recovery before the tail is changed.
+    /// </summary>
     internal static WriteAheadLog Open(
-        ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger, bool flushes)
+        ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger, bool flushes, Action? replayed = null)
     {
         Validator.ValidateObject(options, new ValidationContext(options), validateAllProperties: true);
         try
         {
-            var recovered = new LogRecovery(directory, replay, options.NotesStart).Run();
+            var recovered = new LogRecovery(directory, replay, options.NotesStart, replayed).Run();
             if (recovered.CutBytes > 0)
                 LogTailCut(logger, directory.Path, recovered.CutBytes, recovered.LastSequence);
             LogOpened(logger, directory.Path, recovered.LastSequence, recovered.SnapshotThrough, recovered.Created);

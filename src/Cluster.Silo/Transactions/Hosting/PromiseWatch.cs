@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Transactions.Calling;
 using Microsoft.Extensions.Options;
@@ -91,10 +92,11 @@ internal sealed class PromiseWatch : SiloLoop
 
     private static string ParticipantOf(string register) => register[ParticipantStore.Prefix.Length..];
 
-    private void OnRegisterChanged(string register, byte[]? stored)
+    private void OnRegisterChanged(string register, ValueView value)
     {
         if (!register.StartsWith(ParticipantStore.Prefix, StringComparison.Ordinal))
             return;
+        var stored = value.AsArray();
         if (!StoredValue.HasBytes(stored, ParticipantRecordCodec.HasPromises))
         {
             lock (_gate)

@@ -3,6 +3,7 @@ using Cluster.Messaging;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Sagas.Hosting;
 using Cluster.Transactions.Registers;
 using Microsoft.Extensions.Logging;
@@ -67,11 +68,11 @@ internal sealed class OutboxDelivery : SiloLoop
         }
     }
 
-    private void OnRegisterChanged(string register, byte[]? stored)
+    private void OnRegisterChanged(string register, ValueView value)
     {
         if (!register.StartsWith(DecisionRegisters.OutboxPrefix, StringComparison.Ordinal))
             return;
-        if (stored is null)
+        if (!value.IsPresent)
         {
             _waiting.TryRemove(register, out _);
             return;

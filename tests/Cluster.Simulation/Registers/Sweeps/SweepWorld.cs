@@ -64,7 +64,7 @@ internal sealed class SweepWorld : ISimulatedProcess
 
     public void Count(JournalEntry entry)
     {
-        if (entry is ForgottenEntry || (entry is InstalledEntry installed && installed.State == RegisterState.Initial))
+        if (entry is ForgottenEntry or InstalledEntry { State.IsInitial: true })
             Count(entry is ForgottenEntry ? "weaker removed" : "strong removed");
     }
 

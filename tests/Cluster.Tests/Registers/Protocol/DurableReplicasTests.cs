@@ -142,6 +142,39 @@ public sealed class DurableReplicasTests
     }
 
     [Fact]
+    public void Replay_OfMoreThanItsBuffer_KeepsEachShardsOrder()
+    {
+        var (replay, value) = (new ShardReplay(), new byte[3000]);
+        for (var time = 1; time <= 12_000; time++)
+        {
+            var entry = new StoredEntry($"r{time % 100}", new Versioned(new Carstamp(time, 1, 0), default, value));
+            replay.Add(DurableReplicas.Stream, JournalCodec.Encode(time % 4, entry));
+        }
+
+        replay.Apply();
+
+        Assert.Equal(12_000, replay.Replicas.Sum(replica => replica?.EntryCount));
+        Assert.All(
+            Enumerable.Range(11_901, 100),
+            time => Assert.Equal(time, replay.Replicas[time % 4]!.Peek($"r{time % 100}").Current.Version.Time));
+    }
+
+    [Fact]
+    public void Open_WithARecordOfAnUnknownKind_FailsBeforeItChangesTheLog()
+    {
+        var disk = new SimulatedDisk();
+        var (_, log) = Open(disk);
+        Finish(log, log.AppendAsync(DurableReplicas.Stream, new byte[] { 0, 200 }, TestContext.Current.CancellationToken));
+        disk.Restart();
+        var before = Assert.Single(disk.Names).Value.Content.ToArray();
+
+        var error = Assert.Throws<FormatException>(() => Open(disk));
+
+        Assert.Contains("kind 200", error.Message, StringComparison.Ordinal);
+        Assert.Equal(before, Assert.Single(disk.Names).Value.Content);
+    }
+
+    [Fact]
     public async Task Replicas_WhoseLogFailed_AnswerNothingMore()
     {
         var disk = new SimulatedDisk();

@@ -127,6 +127,23 @@ public sealed class SweepTests
     }
 
     [Fact]
+    public void Transfer_AfterOneThatFoundNoDifference_SendsALaterWrite()
+    {
+        Store(Members, epoch: 1, step: 1);
+        var same = _harness.Configuration.Next(Members);
+        foreach (var member in Members)
+            _harness[member.Name].Install(Transfer(member.Name, same));
+        Store(Members[1..], same.Epoch, step: 2);
+
+        _harness["silo-1"].Install(Transfer("silo-1", same.Activate().Next(Members)));
+
+        Assert.Equal(2, _harness["silo-1"].Peek("r").Current.Version.Step);
+
+        void Store(ReplicaMember[] members, long epoch, long step) => Array.ForEach(members, member =>
+            _harness[member.Name].Handle(new StoreRequest(epoch, "r", new Versioned(new Carstamp(0, 0, step), default, Value))));
+    }
+
+    [Fact]
     public void Master_BesideAnOldOrSilentSilo_SweepsNothing()
     {
         var (planner, map) = (new SweepPlanner(TimeSpan.FromSeconds(30), _time), Map());

@@ -4,6 +4,7 @@ using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Protocol;
 using Microsoft.Extensions.Logging;
@@ -69,10 +70,10 @@ internal sealed class ConvergentReplicas : SiloLoop
     public TimeProvider Time { get; }
 
     /// <summary>
-    /// Raised with the stored bytes of each strong value that this silo accepts or learns as decided, and of every value in the log at
-    /// startup. Handlers must not block. They must subscribe before the silo starts, or they miss the values from the log.
+    /// Raised for each strong value that this silo accepts or learns as decided, and for every value in the log at startup. Handlers must
+    /// be thread-safe and must not block. They must subscribe before the silo starts, or they miss the values from the log.
     /// </summary>
-    public event Action<string, byte[]?>? Learned;
+    public event Action<string, ValueView>? Learned;
 
     /// <summary>The pending promises in this silo's replicas.</summary>
     public PendingPromises Promises { get; }
@@ -92,7 +93,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>Whether this silo has no register of any kind, not even an accepted but undecided strong value.</summary>
     /// <remarks>A floor counts as a register, because a new map would reissue the versions below it.</remarks>
     public bool IsVacant => Existing.All(shard => shard.IsEmpty)
-        && !_storage.Replicas.AllAccepted().Any()
+        && !_storage.Replicas.HasUndecided()
         && Enumerable.Range(0, RegisterShards.Durable).All(shard => _storage.Replicas.Shard(shard).Replica.Floor.Version == Carstamp.Zero);
 
     private IEnumerable<ConvergentShard> Existing => _shards.OfType<ConvergentShard>();
@@ -163,18 +164,11 @@ internal sealed class ConvergentReplicas : SiloLoop
         _storage.Replicas.Decided = (shard, register, value) =>
         {
             if (!RegisterShards.IsInMemory(shard))
-                Learned?.Invoke(register, value.Value);
-            Shard(shard).OnDecided(register, value);
+                Learned?.Invoke(register, value);
+            Shard(shard).OnDecided(register, value.Value);
         };
-        _storage.Replicas.Accepted = (register, value) => Learned?.Invoke(register, value.Value);
-        foreach (var (shard, register, value) in _storage.Replicas.AllDecided())
-        {
-            Learned?.Invoke(register, value.Value);
-            Shard(shard).OnDecided(register, value);
-        }
-
-        foreach (var (register, value) in _storage.Replicas.AllAccepted())
-            Learned?.Invoke(register, value.Value);
+        _storage.Replicas.Accepted = (register, value) => Learned?.Invoke(register, value);
+        _storage.Replicas.NotifyAll();
         foreach (var shard in Enumerable.Range(0, RegisterShards.Durable).Where(shard => _storage.Replicas.Shard(shard).Replica.Bytes > 0))
             ClockOf(shard).TryWitness(Shard(shard).Newest());
     }

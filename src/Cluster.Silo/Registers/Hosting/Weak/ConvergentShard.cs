@@ -181,11 +181,11 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>Called when the strong replica has a new decided value, which weaker readers now see.</summary>
-    public void OnDecided(string register, Versioned value)
+    public void OnDecided(string register, ReadOnlySpan<byte> value)
     {
         lock (_gate)
         {
-            _owner.Promises.Notice(register, RegisterContent.IsPromise(value.Value));
+            _owner.Promises.Notice(register, RegisterContent.IsPromise(value));
             if (_watched.Count > 0)
                 Wake(ValueKey(_shard, register));
         }

@@ -8,7 +8,8 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <summary>The bytes of <see cref="FetchResponse.Packed"/>. A page holds whole leaves of the <see cref="MerkleTree"/>.</summary>
 internal static class TransferPages
 {
-    private const int PageBytes = 1 << 20;
+    /// <summary>Keeps most pages off the large object heap, where they would cause one full collection after another.</summary>
+    private const int PageBytes = 64 << 10;
 
     private enum Kind : byte
     {
@@ -26,14 +27,14 @@ internal static class TransferPages
             return null;
         var (digests, scratch) = (new ulong[MerkleTree.Leaves], new ByteWriter());
         for (var leaf = 0; leaf < digests.Length; leaf++)
-            digests[leaf] = table.HasLeaf(leaf) ? table.DigestOf(leaf, scratch) : 0;
+            digests[leaf] = table.DigestOf(leaf, scratch);
         return digests;
     }
 
     /// <returns>The page, and the first leaf of the next.</returns>
     public static (byte[] Page, int Next) Write(RegisterTable table, FetchRequest request)
     {
-        var (page, scratch) = (new ByteWriter(), new ByteWriter());
+        var (page, scratch) = (new ByteWriter((int)Math.Min(table.Bytes, PageBytes * 5 / 4)), new ByteWriter());
         var leaf = table.Bytes + table.Weak.Bytes == 0 ? MerkleTree.Leaves : request.Leaf!.Value;
         for (; leaf < MerkleTree.Leaves && page.Length < PageBytes; leaf++)
         {

@@ -44,8 +44,17 @@ internal sealed class TransferredShard
 
     public void Add(string register, ReadOnlySpan<byte> state)
     {
-        if (!_registers.TryGetValue(register, out var known) || !known.Bytes(_scratch).SequenceEqual(state))
-            Add(register, PackedState.Unpack(state));
+        var isKnown = _registers.TryGetValue(register, out var known);
+        if (isKnown && known.Bytes(_scratch).SequenceEqual(state))
+            return;
+        var reader = new ByteReader(state);
+        var sent = PackedState.Read(ref reader);
+
+        // A packed state has no proposal, so merging it with nothing would not change it.
+        if (!isKnown && sent.IsPacked)
+            _registers.Add(register, sent);
+        else
+            Add(register, sent.Unpack());
     }
 
     public void Add(string key, LastWriterWins value) => _weak[key] = _weak.GetValueOrDefault(key, value).Merge(value);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace Cluster.Silo.Storage.Log;
@@ -8,7 +9,7 @@ internal sealed class LogBatch
     private const int RecordOverhead = sizeof(int) + 1;
     private const int KeptBufferBytes = 1 << 20;
 
-    private byte[] _buffer = new byte[16 << 10];
+    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(16 << 10);
     private int _length = BatchHeader.Bytes;
 
     public int Count { get; private set; }
@@ -34,7 +35,7 @@ internal sealed class LogBatch
     {
         var size = SizeOf(payload.Length);
         if (_buffer.Length - _length < size)
-            Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, _length + size));
+            Resize(Math.Max(_buffer.Length * 2, _length + size));
 
         var target = _buffer.AsSpan(_length, size);
         BinaryPrimitives.WriteInt32LittleEndian(target, payload.Length);
@@ -55,9 +56,9 @@ internal sealed class LogBatch
     /// <summary>Empties the batch, and shrinks a buffer that grew during a burst.</summary>
     public void Reset()
     {
-        if (_buffer.Length > KeptBufferBytes)
-            _buffer = new byte[KeptBufferBytes];
         _length = BatchHeader.Bytes;
+        if (_buffer.Length > KeptBufferBytes)
+            Resize(KeptBufferBytes);
         Count = 0;
         IsUrgent = false;
         Boundary = null;
@@ -81,6 +82,15 @@ internal sealed class LogBatch
         }
 
         return body.IsEmpty;
+    }
+
+    /// <summary>Buffers are pooled, because large arrays that die young cause full collections during a state transfer.</summary>
+    private void Resize(int bytes)
+    {
+        var old = _buffer;
+        _buffer = ArrayPool<byte>.Shared.Rent(bytes);
+        old.AsSpan(0, _length).CopyTo(_buffer);
+        ArrayPool<byte>.Shared.Return(old);
     }
 
     private static TaskCompletionSource<long> NewCompletion()
