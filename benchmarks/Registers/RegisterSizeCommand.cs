@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Servers;
 using Cluster.Registers;
 using Cluster.TestKit.Silos;
@@ -23,17 +24,14 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         var bytes = new Option<int>("--bytes") { Description = "The size of each value.", DefaultValueFactory = _ => 100 };
         var peers = new Option<string>("--peers") { Description = "etcd, or none.", DefaultValueFactory = _ => "etcd" };
         var expiring = new Option<bool>("--expiring") { Description = "Let them expire after 5 s, and measure what is left." };
+        var runs = new Option<int>("--runs") { Description = "Restarts and new disks of each contender.", DefaultValueFactory = _ => 5 };
         var command = new Command("register-size", "Memory and disk of many registers, and the time to replace a disk, beside etcd.")
         {
-            count, bytes, peers, expiring,
+            count, bytes, peers, expiring, runs,
         };
-        command.SetAction(async (arguments, cancellationToken) =>
-        {
-            var run = new RegisterSizeCommand(arguments.GetValue(count), arguments.GetValue(bytes), cancellationToken);
-            await run.MeasureClusterAsync(arguments.GetValue(expiring));
-            if (arguments.GetValue(peers) == "etcd" && !arguments.GetValue(expiring))
-                await run.MeasureEtcdAsync();
-        });
+        command.SetAction((arguments, cancellationToken) =>
+            new RegisterSizeCommand(arguments.GetValue(count), arguments.GetValue(bytes), cancellationToken)
+                .RunAsync(arguments.GetValue(runs), arguments.GetValue(peers) == "etcd", arguments.GetValue(expiring)));
         return command;
     }
 
@@ -46,16 +44,44 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
     private static long OnDisk(string folder) =>
         new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
 
-    private static async Task TimeAsync(string what, Func<Task> work)
+    private static async Task<double> TimeAsync(string what, Func<Task> work)
     {
         var began = Stopwatch.GetTimestamp();
         await work();
-        Console.WriteLine($"{what}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F1} s");
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        Console.WriteLine($"{what}: {seconds:F1} s");
+        return seconds;
     }
 
-    private async Task MeasureClusterAsync(bool isExpiring)
+    private static void PrintMedians(string what, IEnumerable<double> own, IEnumerable<double> peer) => Console.WriteLine(
+        $"{what}: Cluster {Statistics.Median(own):F1} s ({own.Min():F1} to {own.Max():F1}), "
+        + $"etcd {Statistics.Median(peer):F1} s ({peer.Min():F1} to {peer.Max():F1}); "
+        + $"{Statistics.Median(peer) / Statistics.Median(own):F2} times as fast");
+
+    /// <summary>The contenders take turns. Each is killed at the end of its turn, and restarts in its next one.</summary>
+    private async Task RunAsync(int runs, bool withEtcd, bool isExpiring)
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken);
+        await using var etcd = new EtcdServers();
+        var cluster = await FillClusterAsync(silos, isExpiring);
+        var peer = withEtcd && !isExpiring ? await FillEtcdAsync(etcd, new DirectoryInfo(silos.Folder)) : null;
+        List<Recovery> own = [], other = [];
+        for (var run = 0; run < (isExpiring ? 1 : runs); run++)
+        {
+            own.Add(await cluster());
+            if (peer is not null)
+                other.Add(await peer());
+        }
+
+        if (other.Count == 0)
+            return;
+        PrintMedians("restart of all", own.Select(run => run.Restart), other.Select(run => run.Restart));
+        PrintMedians("a new disk", own.Select(run => run.NewDisk), other.Select(run => run.NewDisk));
+    }
+
+    /// <summary>Writes the registers, kills the silos, and returns the function that runs one turn.</summary>
+    private async Task<Func<Task<Recovery>>> FillClusterAsync(SiloProcesses silos, bool isExpiring)
+    {
         var registers = (await silos.ConnectAsync(cancellationToken)).Registers;
         var folder = Path.Combine(silos.Folder, "registers", silos.Silos[2].Name);
         await SettleAsync(silos);
@@ -65,64 +91,71 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         await TimeAsync("Cluster, writing", () => WriteAsync(registers, count, isExpiring ? TimeSpan.FromSeconds(5) : null));
         if (isExpiring)
             await TimeAsync("Cluster, until the disk holds under 16 MB", () => UntilAsync(() => Task.FromResult(OnDisk(folder) < 16e6)));
-        await PrintAsync("Cluster, written");
-        await TimeAsync("Cluster, restart of all", async () =>
+        await EndTurnAsync("Cluster, written");
+        return async () =>
         {
-            await silos.RestartAllAsync(cancellationToken);
-            await SettleAsync(silos);
-        });
-        await PrintAsync("Cluster, restarted");
-        if (isExpiring)
-            return;
-
-        silos.Silos[2].Kill();
-        Directory.Delete(folder, recursive: true);
-        await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
-        await TimeAsync("Cluster, from the start on a new disk until settled", async () =>
-        {
-            await silos.RestartAsync(2, cancellationToken);
-            await SettleAsync(silos);
-        });
-        await PrintAsync("Cluster, disk replaced");
+            var restart = await TimeAsync("Cluster, restart of all", async () =>
+            {
+                await silos.RestartAllAsync(cancellationToken);
+                await SettleAsync(silos);
+            });
+            await PrintAsync("Cluster, restarted");
+            silos.Silos[2].Kill();
+            Directory.Delete(folder, recursive: true);
+            await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
+            var newDisk = await TimeAsync("Cluster, from the start on a new disk until settled", async () =>
+            {
+                await silos.RestartAsync(2, cancellationToken);
+                await SettleAsync(silos);
+            });
+            await EndTurnAsync("Cluster, disk replaced");
+            return new Recovery(restart, newDisk);
+        };
 
         Task PrintAsync(string when) => PrintSizeAsync(when, silos.Silos.Select(silo => silo.Id), empty, folder);
+
+        async Task EndTurnAsync(string when)
+        {
+            await PrintAsync(when);
+            await silos.DisconnectAsync();
+            foreach (var silo in silos.Silos)
+                silo.Kill();
+        }
     }
 
-    private async Task MeasureEtcdAsync()
+    /// <summary>As <see cref="FillClusterAsync"/>. Returns null if etcd is not installed.</summary>
+    private async Task<Func<Task<Recovery>>?> FillEtcdAsync(EtcdServers etcd, DirectoryInfo folder)
     {
-        var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
-        try
-        {
-            await using var etcd = new EtcdServers();
-            if (await etcd.StartAsync(folder, cancellationToken) is not { } nodes)
-                return;
-            await ReadFromAllAsync(nodes);
-            var empty = Resident(etcd.ProcessIds);
-            using var keys = new EtcdKeys(nodes);
+        if (await etcd.StartAsync(folder, cancellationToken) is not { } nodes)
+            return null;
+        await ReadFromAllAsync(nodes);
+        var empty = Resident(etcd.ProcessIds);
+        using var keys = new EtcdKeys(nodes);
 
-            // Few keys in each transaction: etcd keeps up to 100,000 of them in memory.
-            await TimeAsync("etcd, writing", () => InBatchesAsync(count, 8, 128, (batch, names) => keys.PutAsync(batch, names, Value())));
-            await PrintAsync("etcd, written");
-            await TimeAsync("etcd, restart of all", async () =>
+        // Few keys in each transaction: etcd keeps up to 100,000 of them in memory.
+        await TimeAsync("etcd, writing", () => InBatchesAsync(count, 8, 128, (batch, names) => keys.PutAsync(batch, names, Value())));
+        await PrintAsync("etcd, written");
+        await etcd.KillAllAsync();
+        return async () =>
+        {
+            var restart = await TimeAsync("etcd, restart of all", async () =>
             {
-                await etcd.RestartAllAsync(cancellationToken);
+                await etcd.StartAllAsync(cancellationToken);
                 await ReadFromAllAsync(nodes);
             });
             await PrintAsync("etcd, restarted");
             await etcd.LoseDiskAsync(cancellationToken);
-            await TimeAsync("etcd, from the start on a new disk until it reads", async () =>
+            var newDisk = await TimeAsync("etcd, from the start on a new disk until it reads", async () =>
             {
                 await etcd.StartEmptyAsync(cancellationToken);
                 await ReadFromAllAsync(nodes);
             });
             await PrintAsync("etcd, disk replaced");
+            await etcd.KillAllAsync();
+            return new Recovery(restart, newDisk);
+        };
 
-            Task PrintAsync(string when) => PrintSizeAsync(when, etcd.ProcessIds, empty, etcd.FolderOf(2));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+        Task PrintAsync(string when) => PrintSizeAsync(when, etcd.ProcessIds, empty, etcd.FolderOf(2));
     }
 
     /// <summary>Prints the resident memory of the largest process, and its overhead per register, excluding name and value.</summary>
@@ -178,4 +211,7 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         while (!await condition())
             await Task.Delay(100, cancellationToken);
     }
+
+    /// <summary>The seconds that one turn's recoveries took.</summary>
+    private readonly record struct Recovery(double Restart, double NewDisk);
 }

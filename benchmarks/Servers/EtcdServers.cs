@@ -29,11 +29,19 @@ internal sealed class EtcdServers : IAsyncDisposable
         return [.. Enumerable.Range(0, 3).Select(node => new Uri(ClientUrl(node)))];
     }
 
-    /// <summary>Kills all nodes and restarts them with their existing data.</summary>
-    public async Task RestartAllAsync(CancellationToken cancellationToken)
+    /// <summary>Starts all nodes, with their existing data if they have any.</summary>
+    public async Task StartAllAsync(CancellationToken cancellationToken)
     {
-        await KillAllAsync();
-        await StartAllAsync(cancellationToken);
+        _servers.AddRange(Enumerable.Range(0, 3).Select(node => Start(node, "new")));
+        await Task.WhenAll(_servers.Zip(_ports, (server, port) => server.ListensAsync(port, cancellationToken)));
+    }
+
+    public async Task KillAllAsync()
+    {
+        foreach (var server in _servers)
+            await server.DisposeAsync();
+
+        _servers.Clear();
     }
 
     /// <summary>Kills the last node, deletes its data, and replaces its member by a new one, as etcd requires.</summary>
@@ -77,24 +85,10 @@ internal sealed class EtcdServers : IAsyncDisposable
         "--initial-cluster-state", state,
     ]);
 
-    private async Task StartAllAsync(CancellationToken cancellationToken)
-    {
-        _servers.AddRange(Enumerable.Range(0, 3).Select(node => Start(node, "new")));
-        await Task.WhenAll(_servers.Zip(_ports, (server, port) => server.ListensAsync(port, cancellationToken)));
-    }
-
     private async Task<JsonElement> PostAsync(string path, object request, CancellationToken cancellationToken)
     {
         var url = $"{ClientUrl(0)}/v3/{path}";
         using var answer = await _http.PostAsJsonAsync(url, request, JsonSerializerOptions.Default, cancellationToken);
         return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellationToken);
-    }
-
-    private async Task KillAllAsync()
-    {
-        foreach (var server in _servers)
-            await server.DisposeAsync();
-
-        _servers.Clear();
     }
 }
