@@ -18,18 +18,12 @@ internal sealed class DatabaseGrainStorage(
 
     private readonly GrainRows _rows = new(database);
 
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
-    {
-        var key = Key(stateName, grainId, grainState);
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadAsync(stateName, grainId, grainState, insteadOfLarge: null);
 
-        // The SQLite driver blocks its thread, so run it off the grain scheduler.
-        var stored = await Task.Run(() => _rows.ReadAsync(key));
-        grainState.State = stored?.Payload is { } payload
-            ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload))
-            : Create<T>();
-        grainState.ETag = stored is null ? null : ETag(stored.Version);
-        grainState.RecordExists = stored?.Payload is not null;
-    }
+    /// <summary>Reads a state in order to clear it. A large state is not fetched, and comes back as a new one with its ETag.</summary>
+    public Task ReadIfSmallAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadAsync(stateName, grainId, grainState, options.GrainStorageSerializer.Serialize(Create<T>()).ToArray());
 
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
@@ -87,6 +81,19 @@ internal sealed class DatabaseGrainStorage(
         string.IsNullOrWhiteSpace(state.ETag) ? null : int.Parse(state.ETag, CultureInfo.InvariantCulture);
 
     private static string ETag(int version) => version.ToString(CultureInfo.InvariantCulture);
+
+    private async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, byte[]? insteadOfLarge)
+    {
+        var key = Key(stateName, grainId, grainState);
+
+        // The SQLite driver blocks its thread, so run it off the grain scheduler.
+        var stored = await Task.Run(() => _rows.ReadAsync(key, insteadOfLarge));
+        grainState.State = stored?.Payload is { } payload
+            ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload))
+            : Create<T>();
+        grainState.ETag = stored is null ? null : ETag(stored.Version);
+        grainState.RecordExists = stored?.Payload is not null;
+    }
 
     private GrainRowKey Key<T>(string stateName, GrainId grainId, IGrainState<T> state) => GrainRowKey.Of(
         cluster.ServiceId,

@@ -14,6 +14,8 @@ namespace Cluster.Silo.Storage;
 /// </summary>
 internal sealed partial class GrainRows(GrainDatabase database)
 {
+    private const int LargeBytes = 256 << 10;
+
     private const string Columns =
         "GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, GrainIdN0, GrainIdN1, GrainIdExtensionString, PayloadBinary, "
         + "ModifiedOn, Version, Owner";
@@ -29,10 +31,13 @@ internal sealed partial class GrainRows(GrainDatabase database)
     private const string Copy = $"{Near} AND {AtInverse}";
     private const string Visible = $"{Near} AND (Owner = @Owner OR ({AtAddress}) OR ({AtInverse}))";
 
-    private const string Read = $"""
-        SELECT PayloadBinary, Version FROM OrleansStorage WHERE {Visible}
-        ORDER BY CASE WHEN Owner = @Owner THEN 0 WHEN Owner IS NULL THEN 1 ELSE 2 END LIMIT 1
+    private const string FromVisible = $"""
+        FROM OrleansStorage WHERE {Visible} ORDER BY CASE WHEN Owner = @Owner THEN 0 WHEN Owner IS NULL THEN 1 ELSE 2 END LIMIT 1
         """;
+
+    private const string Read = $"SELECT PayloadBinary, Version {FromVisible}";
+    private const string ReadSmall =
+        $"SELECT CASE WHEN length(PayloadBinary) > @LargeBytes THEN @Payload ELSE PayloadBinary END, Version {FromVisible}";
 
     private const string Insert = $"""
         INSERT INTO OrleansStorage ({Columns})
@@ -68,10 +73,13 @@ internal sealed partial class GrainRows(GrainDatabase database)
     private const string AdoptCopy = $"{Adopt} WHERE {Copy} AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
 
     /// <summary>Returns the state and its version, or null if there is no row. A cleared state may have only a version.</summary>
-    public async Task<StoredGrainState?> ReadAsync(GrainRowKey key)
+    /// <param name="key">The row.</param>
+    /// <param name="insteadOfLarge">If set, it is returned in place of a large payload, which is then not read.</param>
+    public async Task<StoredGrainState?> ReadAsync(GrainRowKey key, byte[]? insteadOfLarge = null)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
-        await using var command = Command(connection, Read, key);
+        await using var command = Command(connection, insteadOfLarge is null ? Read : ReadSmall, key, insteadOfLarge);
+        Add(command, nameof(LargeBytes), LargeBytes);
         await using var row = await command.ExecuteReaderAsync();
         return await row.ReadAsync()
             ? new StoredGrainState(await row.IsDBNullAsync(0) ? null : await row.GetFieldValueAsync<byte[]>(0), row.GetInt32(1))
@@ -82,7 +90,17 @@ internal sealed partial class GrainRows(GrainDatabase database)
     public async Task<int?> InsertAsync(GrainRowKey key, byte[] payload)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
-        return await InsertAsync(connection, key, payload);
+        if (payload.Length <= LargeBytes)
+            return await InsertAsync(connection, key, payload);
+
+        // SQLite copies the rows of an INSERT that reads its own table to a temporary file. So the payload follows in an UPDATE.
+        await using var transaction = await connection.BeginTransactionAsync();
+        if (await InsertAsync(connection, key, []) is not { } version)
+            return null;
+        await using var update = Command(connection, UpdateOwn, key, payload, version);
+        await update.ExecuteNonQueryAsync();
+        await transaction.CommitAsync();
+        return version + 1;
     }
 
     /// <summary>Random, so that a stale activation cannot mistake a re-created state for the one that it read.</summary>

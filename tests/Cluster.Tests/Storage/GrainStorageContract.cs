@@ -65,16 +65,34 @@ public abstract partial class GrainStorageContract
         Assert.Equal("newer", (await ReadAsync(storage, grain)).State!.Text);
     }
 
-    [Fact]
-    public async Task Write_OfASecondFirstState_Fails()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(1 << 20)]
+    public async Task Write_OfASecondFirstState_Fails(int length)
     {
         var storage = await OpenAsync();
-        var grain = NewGrain();
-        await storage.WriteStateAsync(StateName, grain, State("first"));
+        var (grain, first, second) = (NewGrain(), State(new string('1', length)), State(new string('2', length)));
+        await storage.WriteStateAsync(StateName, grain, first);
 
-        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(StateName, grain, State("also first")));
+        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync(StateName, grain, second));
 
-        Assert.Equal("first", (await ReadAsync(storage, grain)).State!.Text);
+        var read = await ReadAsync(storage, grain);
+        Assert.Equal((first.State!.Text, first.ETag), (read.State!.Text, read.ETag));
+    }
+
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(1 << 20, 0)]
+    public async Task ReadIfSmall_OmitsALargeState_AndAllowsClearingIt(int length, int expected)
+    {
+        var storage = (DatabaseGrainStorage)await OpenAsync();
+        var (grain, read) = (NewGrain(), State("unread"));
+        await storage.WriteStateAsync(StateName, grain, State(new string('1', length)));
+
+        await storage.ReadIfSmallAsync(StateName, grain, read);
+        Assert.Equal((true, expected), (read.RecordExists, read.State!.Text.Length));
+        await storage.ClearStateAsync(StateName, grain, read);
+        Assert.False((await ReadAsync(storage, grain)).RecordExists);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Cluster.Silo.Storage;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -67,7 +68,11 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
         {
             try
             {
-                var state = await ReadStateAsync(name);
+                // One silo deletes the documents of all, so it must not fetch them. The head of a document in pieces is small.
+                var state = new GrainState<StoredContent>(new StoredContent());
+                await (storage is DatabaseGrainStorage database
+                    ? database.ReadIfSmallAsync(StateName, IdOf(name), state)
+                    : storage.ReadStateAsync(StateName, IdOf(name), state));
                 for (var at = 0; at < state.State?.BytesInPieces; at += PieceBytes)
                     await DeleteAsync([PieceOf(name, at)]);
 
