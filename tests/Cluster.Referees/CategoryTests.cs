@@ -29,7 +29,7 @@ public sealed class CategoryTests(RefereedCluster cluster) : IDisposable
 
     [LongTheory]
     [InlineData(9000, 300, 3)]
-    [InlineData(30_000, 1200, 0.3)]
+    [InlineData(20_000, 1500, 0.3)]
     public async Task Boosting_ManyCategories_IsWithinTwoHundredthsOfLightGbm_AndRunsInOnnxRuntime(int rows, int codes, double noise)
     {
         var (check, file) = (new OnnxCheck(cluster.Client, _folder.Path), _folder.File("sales.csv"));
@@ -49,6 +49,7 @@ public sealed class CategoryTests(RefereedCluster cluster) : IDisposable
 
     [LongestTheory]
     [InlineData(9000, 300, 0.3)]
+    [InlineData(30_000, 1200, 0.3)]
     [InlineData(30_000, 1200, 3)]
     [InlineData(100_000, 500, 1)]
     [InlineData(200_000, 8000, 1)]

@@ -7,10 +7,10 @@ internal sealed record BinSplit(BoostedNode Node, BinSums Left);
 
 /// <summary>Finds the best splits of one tree's nodes. It rounds gains and breaks ties as scikit-learn does.</summary>
 /// <param name="settings">The settings.</param>
-/// <param name="features">The bins of each feature.</param>
+/// <param name="plan">The plan, with the bins of each feature.</param>
 /// <param name="units">The units of the sums.</param>
 /// <param name="root">The histogram of all rows.</param>
-internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] features, GradientUnits units, Histogram root)
+internal sealed class BinSearch(BoostingSettings settings, BoostingPlan plan, GradientUnits units, Histogram root)
 {
     /// <summary>The minimum sum of hessians in a leaf.</summary>
     public const double MinHessian = 1e-3;
@@ -18,8 +18,13 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
     /// <summary>A category that weighs less than this many average rows always goes right. Also smooths the others' sort keys.</summary>
     public const double CategorySupport = 10;
 
+    /// <summary>
+    /// The support in a page, with early stopping. That takes rows away from categories that have few, and limits the overfitting to them.
+    /// </summary>
+    public const double PageSupport = 6;
+
     private readonly bool[] _hasMissing = Array.ConvertAll(root.Features, bins => bins[^1].Rows > 0);
-    private readonly int[] _order = [.. Enumerable.Range(0, features.Length).OrderBy(feature => !features[feature].IsCategory)];
+    private readonly int[] _order = [.. Enumerable.Range(0, plan.Features.Length).OrderBy(feature => !plan.Features[feature].IsCategory)];
 
     /// <summary>The Newton step for some rows.</summary>
     public double Value(BinSums sums) => Step(sums.Gradient * units.Gradient, sums.Hessian * units.Hessian, settings.L2Regularization);
@@ -32,7 +37,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
         var best = new Best { All = all, Loss = isRoot ? 0 : loss };
         foreach (var feature in _order)
         {
-            if (features[feature].IsCategory)
+            if (plan.Features[feature].IsCategory)
                 TryCategories(feature, histogram.Features[feature], best);
             else
                 TryNumbers(feature, histogram.Features[feature], best);
@@ -41,7 +46,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
             return null;
 
         // If training saw no missing values, they go to the larger child.
-        var left = BinSet.Of(bins.Select(bin => bin == features[chosen].Count ? FeatureBins.Missing : bin));
+        var left = BinSet.Of(bins.Select(bin => bin == plan.Features[chosen].Count ? FeatureBins.Missing : bin));
         if (!_hasMissing[chosen] && 2 * best.Left.Rows > all.Rows)
             left = left.With(FeatureBins.Missing);
         return new BinSplit(new BoostedNode(threshold, 0, chosen, left, isRoot ? Math.Max(0, best.Gain + loss) : best.Gain), best.Left);
@@ -51,7 +56,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
 
     private void TryNumbers(int feature, BinSums[] bins, Best best)
     {
-        var (edges, missing) = (features[feature].Edges, bins.Length - 1);
+        var (edges, missing) = (plan.Features[feature].Edges, bins.Length - 1);
         if (Scan(bins.AsSpan(..missing), best, isFromRight: false) is >= 0 and var last)
             best.Choice = (feature, last < edges.Length ? edges[last] : double.PositiveInfinity, Enumerable.Range(0, last + 1));
         if (bins[missing].Rows > 0 && Scan(bins.AsSpan(1..missing), best, isFromRight: true) is >= 0 and var edge)
@@ -61,13 +66,14 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
     // With categories sorted by mean gradient, the best subset is a prefix or a suffix (Fisher, 1958).
     private void TryCategories(int feature, BinSums[] bins, Best best)
     {
-        var isPage = features[feature].Page is not null;
+        var isPage = plan.Features[feature].Page is not null;
+        var support = isPage && plan.Validation.Length > 0 ? PageSupport : CategorySupport;
         var rowsPerHessian = best.All.Rows / (best.All.Hessian * units.Hessian);
         var (order, keys, count) = (new int[bins.Length], new double[bins.Length], 0);
         for (var bin = 0; bin < bins.Length; bin++)
         {
             var hessian = bins[bin].Hessian * units.Hessian;
-            if (!(hessian * rowsPerHessian >= CategorySupport) || (isPage && bin == FeatureBins.PageSize))
+            if (!(hessian * rowsPerHessian >= support) || (isPage && bin == FeatureBins.PageSize))
                 continue;
             keys[bin] = bins[bin].Gradient * units.Gradient / (hessian + CategorySupport);
             var place = count++;

@@ -3,7 +3,7 @@ namespace Cluster.Learning.Training;
 /// <summary>The result of one iteration.</summary>
 /// <param name="Trees">A tree for each score. None in iteration 0, which only measures the baseline.</param>
 /// <param name="Largest">The largest derivatives after these trees.</param>
-/// <param name="Loss">The mean loss of the validation rows after them; null without early stopping.</param>
+/// <param name="Loss">The mean loss after them, if it was measured. See <see cref="Booster.Losses"/>.</param>
 internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] Largest, double? Loss);
 
 /// <summary>Drives gradient boosting. It works on histograms, never on rows.</summary>
@@ -22,15 +22,20 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
 
     public int Iterations => _trees.Count / plan.Loss.Baseline.Length;
 
-    /// <summary>The validation loss of the baseline and after each iteration.</summary>
+    /// <summary>
+    /// With early stopping, the validation loss of the baseline and after each iteration. Without, the training loss of the baseline, after
+    /// 1, 2, 4 and so on iterations, and at the end, which is enough to notice divergence.
+    /// </summary>
     public IReadOnlyList<double> Losses => _losses;
 
     /// <summary>The trees so far. Their nodes refer to the columns of a block.</summary>
     public BoostedModel Model => new(plan.Loss, [.. _trees.Select(tree => Array.ConvertAll(tree, node =>
         node with { Feature = plan.Features[node.Feature].Column, FirstCode = plan.Features[node.Feature].Page ?? 0 }))]);
 
+    public bool StopsEarly => plan.Validation.Length > 0;
+
     public bool IsDone => Iterations == settings.MaxIter
-        || (_losses.Count > settings.NIterNoChange
+        || (StopsEarly && _losses.Count > settings.NIterNoChange
             && _losses.TakeLast(settings.NIterNoChange).Min() >= _losses[^(settings.NIterNoChange + 1)] - settings.Tol);
 
     /// <summary>Computes the next iteration, which the caller then adds.</summary>
@@ -45,8 +50,10 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
             if (Array.Exists(grown[^1], node => node.IsLeaf && !float.IsFinite((float)node.Value)))
                 throw new ArithmeticException("The scores exceed 3e38, the limit of gradient boosting. Lower LearningRate.");
         }
-        var summary = (ShardSummary)await AskAsync(grown, null).ConfigureAwait(false);
-        return new([.. grown], summary.Largest, plan.Validation.Length > 0 ? summary.Loss.Mean(1) / summary.Weight.Mean(1) : null);
+        var number = grown.Count == 0 ? 0 : Iterations + 1;
+        var scoresTraining = !StopsEarly && (number == 0 || int.IsPow2(number) || number == settings.MaxIter);
+        var summary = (ShardSummary)await AskAsync(grown, null, scoresTraining).ConfigureAwait(false);
+        return new([.. grown], summary.Largest, StopsEarly || scoresTraining ? summary.Loss.Mean(1) / summary.Weight.Mean(1) : null);
     }
 
     /// <summary>Adds an iteration that this driver or an earlier one computed.</summary>
@@ -58,9 +65,10 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
             _losses.Add(loss);
     }
 
-    private async Task<Partial> AskAsync(List<BoostedNode[]> grown, WantedNodes? wanted)
+    private async Task<Partial> AskAsync(List<BoostedNode[]> grown, WantedNodes? wanted, bool scoresTraining = false)
     {
-        var order = new ShardOrder(_trees.Count + grown.Count, [.. _trees.Skip(_sent), .. grown.Skip(_sent - _trees.Count)], wanted);
+        var order = new ShardOrder(
+            _trees.Count + grown.Count, [.. _trees.Skip(_sent), .. grown.Skip(_sent - _trees.Count)], wanted, scoresTraining);
         _sent = order.Finished;
         var answer = await ask(order).ConfigureAwait(false);
         if (answer is not ShardBehind)

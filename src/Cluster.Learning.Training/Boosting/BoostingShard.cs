@@ -9,7 +9,7 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal sealed class BoostingShard
 {
-    private const int ValidationBatchSize = 2048;
+    private const int LossBatchSize = 2048;
 
     private readonly Lock _gate = new();
     private readonly BoostingLoss _loss;
@@ -73,7 +73,7 @@ internal sealed class BoostingShard
             }
             CatchUp(order, order.Finished, cancellationToken);
             if (order.Wanted is not var (tree, nodes, units))
-                return Summarize();
+                return Summarize(order.ScoresTraining ? _training : _validation);
             var rows = _training.Divide(tree);
             return new ShardHistograms(Array.ConvertAll(nodes, node => _histograms.Build(rows[node].Span, _gradients[score], units)));
         }
@@ -104,10 +104,10 @@ internal sealed class BoostingShard
         }
     }
 
-    private ShardSummary Summarize()
+    private ShardSummary Summarize(RowPartition scored)
     {
         var summary = new ShardSummary(Array.ConvertAll(_gradients, Largest), new ExactTotal(), new ExactTotal());
-        foreach (var rows in _validation.Rows.Chunk(ValidationBatchSize))
+        foreach (var rows in scored.Rows.Chunk(LossBatchSize))
         {
             var losses = _loss.Of(Array.ConvertAll(_scores, Take), Take(_target));
             for (var i = 0; i < rows.Length; i++)

@@ -16,7 +16,7 @@ internal sealed class LeafGrower(
     public async Task<BoostedNode[]> GrowAsync()
     {
         var all = (await build(new WantedNodes([.. _draft], [0], units)).ConfigureAwait(false))[0];
-        var search = new BinSearch(settings, plan.Features, units, all);
+        var search = new BinSearch(settings, plan, units, all);
         var root = new Leaf(0, 0, all.Features[0].Aggregate((sum, bin) => sum + bin));
         Examine(search, root, all);
 

@@ -4,7 +4,8 @@ namespace Cluster.Learning.Training;
 /// <param name="Finished">How many trees are finished.</param>
 /// <param name="Recent">The last of these trees: usually at most one, and more after a <see cref="ShardBehind"/>.</param>
 /// <param name="Wanted">The histograms to build; null to ask for a <see cref="ShardSummary"/>.</param>
-internal sealed record ShardOrder(int Finished, BoostedNode[][] Recent, WantedNodes? Wanted);
+/// <param name="ScoresTraining">Whether the summary has the loss of the training rows instead of the validation rows.</param>
+internal sealed record ShardOrder(int Finished, BoostedNode[][] Recent, WantedNodes? Wanted, bool ScoresTraining = false);
 
 /// <summary>The growing tree, and those of its nodes whose histograms the driver needs.</summary>
 internal sealed record WantedNodes(BoostedNode[] Tree, int[] Nodes, GradientUnits Units);
@@ -35,7 +36,7 @@ internal sealed record ShardHistograms(Histogram[] Nodes) : ShardAnswer
 
 /// <summary>The state of the rows between two iterations.</summary>
 /// <param name="Largest">For each score the largest magnitudes of its derivatives.</param>
-/// <param name="Loss">The weighted loss of the validation rows.</param>
+/// <param name="Loss">The weighted loss of the rows that the order asked for.</param>
 /// <param name="Weight">Their weight.</param>
 internal sealed record ShardSummary(RowGradient[] Largest, ExactTotal Loss, ExactTotal Weight) : ShardAnswer
 {

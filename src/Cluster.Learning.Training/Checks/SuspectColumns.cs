@@ -9,6 +9,9 @@ internal sealed partial class SuspectColumns
     private const int MinRows = 50;
     private const int MinRowsOfClass = 10;
 
+    /// <summary>Trees can separate a few codes although they are numbers.</summary>
+    private const int MinCodes = 20;
+
     // How much the targets of neighboring values may differ, relative to those of two random rows.
     private const double MaxClassChanges = 0.02;
     private const double MaxRankChanges = 0.0005;
@@ -45,6 +48,11 @@ internal sealed partial class SuspectColumns
         return expectedRepeats >= 5 || values.Length >= 5000 || IdName().IsMatch(name) || values.SequenceEqual(values.Order());
     }
 
+    /// <summary>Whether a column is named like an ID or a postal code, and has many different integers.</summary>
+    public static bool IsCode(string name, double[] values) => CodeName().IsMatch(name)
+        && Array.TrueForAll(values, value => double.IsInteger(value) || double.IsNaN(value))
+        && values.Distinct().Count() >= MinCodes;
+
     /// <summary>Whether this column alone determines the target. A missing value counts as a value.</summary>
     public bool GivesTargetAway(double[] values, bool isCategory)
     {
@@ -77,4 +85,7 @@ internal sealed partial class SuspectColumns
 
     [GeneratedRegex(@"(?i:(^|[\W_])(id|key|no|nr|number))$|(Id|ID|Key|No|Number)$")]
     private static partial Regex IdName();
+
+    [GeneratedRegex(@"(?i:(^|[\W_])(id|key|code|sku|zip|zipcode|postcode|postalcode|plz))$|[a-z](Id|ID|Key|Code|Zip)$")]
+    private static partial Regex CodeName();
 }

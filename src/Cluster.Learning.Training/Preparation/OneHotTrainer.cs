@@ -60,7 +60,7 @@ internal sealed record OneHotTrainer
         {
             double[] codes =
             [
-                .. counts.Where(count => counts.Count <= FeatureBins.Missing || count.Value >= BinSearch.CategorySupport)
+                .. counts.Where(count => counts.Count <= FeatureBins.Missing || count.Value >= BinSearch.PageSupport)
                     .OrderByDescending(count => count.Value).ThenBy(count => count.Key).Take(MaxOrdinals).Select(count => count.Key),
             ];
             return codes.Length <= FeatureBins.Missing ? [.. codes.Order()] : codes;

@@ -158,7 +158,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             if (known.Length == 0 && source.Columns[category.Index] is { Distinct: null } column)
             {
                 throw new TableException(
-                    $"No value of column '{column.Name}' occurs in {BinSearch.CategorySupport} training rows, so the model cannot learn "
+                    $"No value of column '{column.Name}' occurs in {BinSearch.PageSupport} training rows, so the model cannot learn "
                     + "from it. Drop this column. To learn from its words, declare it as text (TableOptions.Texts, --text).");
             }
         }

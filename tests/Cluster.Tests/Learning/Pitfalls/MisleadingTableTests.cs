@@ -28,6 +28,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
     [InlineData("count.csv --target sold --model boosting --set EarlyStopping=true", "' has one training row")]
     [InlineData("inf.csv --target y --model boosting", "100 iterations")]
     [InlineData("rare.csv --target age --model boosting --set LearningRate=3 --set EarlyStopping=true", "has diverged")]
+    [InlineData("rare.csv --target age --model boosting --set LearningRate=3 --set MaxIter=7", "has diverged", "7 iterations\n")]
     [InlineData("hindi.csv --target team --text text", "set Analyzer=char")]
     [InlineData("hindi.csv --target team --text text --set Analyzer=char --set NgramRange=1,3", "accuracy 1 on")]
     [InlineData("shops256.csv --target y --model boosting", "R² 0.9")]
@@ -55,6 +56,18 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains("200 of 200 rows, column 'id' has a value far", Warnings(await PredictAsync("ids", Table("id_new.csv"))));
         Assert.Contains("'id' has a value far outside", (await RunAsync("predict", "ids", "id=100001", "x=0")).Error);
         Assert.Equal("", (await RunAsync("predict", "ids", "id=700", "x=0")).Error);
+    }
+
+    [Fact]
+    public async Task Fit_RepeatedIdsAndPostalCodes_AreNamed_UnlessTheyAreCategories()
+    {
+        var rows = Enumerable.Range(0, 300).Select(i => $"{i % 70},{10_000 + i % 31},{i % 41},{i % 43},{i % 3},{i * i % 17}.5");
+        var file = Write(rows.Prepend("customer_id,PostalCode,zip,paid,type_id,y"));
+
+        var fitted = await FitAsync(file, "--target y --model boosting --set MaxIter=1 --category zip");
+
+        var named = Warnings(fitted).Split('\n').Where(line => line.Contains("IDs or codes")).Select(line => line.Split('\'')[1]);
+        Assert.Equal(["customer_id", "PostalCode"], named);
     }
 
     [Theory]

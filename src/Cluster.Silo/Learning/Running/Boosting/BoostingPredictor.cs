@@ -2,8 +2,8 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Boosted trees, with the validation losses of their training.</summary>
-internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses) : Predictor
+/// <summary>Boosted trees, with the <see cref="Booster.Losses"/> of their training.</summary>
+internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses, bool StopsEarly = false) : Predictor
 {
     private const string NoSplit =
         "No tree found a split, so the model predicts the same for all rows. Lower MinSamplesLeaf, or train on more rows.";
@@ -23,7 +23,7 @@ internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses) : 
     {
         FeatureImportances = Model.FeatureImportances(report.Features.Count),
         Iterations = Model.Trees.Length / Model.Loss.Baseline.Length,
-        ValidationScores = Array.ConvertAll(Losses, loss => -loss),
+        ValidationScores = StopsEarly ? Array.ConvertAll(Losses, loss => -loss) : [],
         Warnings = [.. report.Warnings, .. Warnings()],
     };
 

@@ -47,6 +47,11 @@ internal static class TrainingWarnings
                     yield return $"Column '{column.Name}' gives the target away by itself. "
                         + "If it is only known after the outcome, the scores are too good: drop it (--drop).";
                 }
+                else if (!isCategory && column.Warning is null && SuspectColumns.IsCode(column.Name, values))
+                {
+                    yield return $"Column '{column.Name}' looks like IDs or codes, but the model takes its integers as quantities. "
+                        + "Declare it as a category (--category), or drop it (--drop).";
+                }
 
                 if (isCategory && features.Encoder!.IsOrdinal && column is { Categories.Length: > FeatureBins.Missing, Warning: null })
                 {
