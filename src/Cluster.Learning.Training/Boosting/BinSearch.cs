@@ -19,7 +19,8 @@ internal sealed class BinSearch(BoostingSettings settings, BoostingPlan plan, Gr
     public const double CategorySupport = 10;
 
     /// <summary>
-    /// The support in a page, with early stopping. That takes rows away from categories that have few, and limits the overfitting to them.
+    /// The lower support in a page under early stopping. The validation rows would push many categories below the usual support, and
+    /// early stopping limits the overfitting to them.
     /// </summary>
     public const double PageSupport = 6;
 

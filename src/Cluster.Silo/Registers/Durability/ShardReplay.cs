@@ -5,8 +5,7 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Durability;
 
 /// <summary>
-/// Rebuilds replicas from the records of a log. It collects records, and then applies those of each shard in order and the shards in
-/// parallel. Even on one core that is faster than the log's order, because a shard's table stays in the processor's cache.
+/// Rebuilds replicas from the records of a log. It buffers records, and then applies the shards in parallel, each in the log's order.
 /// </summary>
 internal sealed class ShardReplay
 {
