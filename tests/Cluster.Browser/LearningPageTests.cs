@@ -44,6 +44,7 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await models.GetByRole(AriaRole.Button, new() { Name = "Compare versions" }).ClickAsync();
         await Expect(models.Locator("[data-label='On new rows']")).ToContainTextAsync("ROC AUC");
         await Expect(models).ToContainTextAsync("species from 7 inputs, on 258 rows of birds");
+        await Expect(models).ToContainTextAsync("The training used the same source");
         (await cluster.Http.PostAsJsonAsync("api/sql", new { query = "DROP TABLE birds", write = true }, Cancel)).EnsureSuccessStatusCode();
         await tab.ShootBothWidthsAsync("learning-model");
 

@@ -18,6 +18,8 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
 
     public long HistogramBytes => Features.Sum(feature => (feature.Count + 2L) * BinSums.Bytes);
 
+    public static bool StopsEarly(bool? setting, long rows) => setting ?? rows > MaxRowsWithoutStopping;
+
     /// <summary>Draws the validation rows and finds the bins, with scikit-learn's random numbers.</summary>
     /// <param name="settings">The settings.</param>
     /// <param name="categories">For each feature the number of its categories, or null if it is a number.</param>
@@ -59,7 +61,7 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
 
     private static RowSplit Split(BoostingSettings settings, int[] rows, double[] target, uint seed)
     {
-        if (!(settings.EarlyStopping ?? rows.Length > MaxRowsWithoutStopping))
+        if (!StopsEarly(settings.EarlyStopping, rows.Length))
             return new RowSplit(rows, []);
         var classes = settings.IsClassifier ? Array.ConvertAll(rows, row => (int)target[row]) : null;
         if (classes?.CountBy(number => number).FirstOrDefault(count => count.Value == 1) is { Value: 1 } single)

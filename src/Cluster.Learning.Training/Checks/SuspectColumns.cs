@@ -6,7 +6,8 @@ namespace Cluster.Learning.Training;
 internal sealed partial class SuspectColumns
 {
     /// <summary>Fewer rows are often distinct or separable by chance.</summary>
-    private const int MinRows = 50;
+    public const int MinRows = 50;
+
     private const int MinRowsOfClass = 10;
 
     /// <summary>Trees can separate a few codes although they are numbers.</summary>

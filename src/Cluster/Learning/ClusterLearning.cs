@@ -92,7 +92,7 @@ public sealed class ClusterLearning
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<LearningTable> ReadQueryAsync(
         SqlQuery query, TableOptions? options = null, CancellationToken cancellationToken = default) =>
-        ReadRowsAsync(query, "the query", options, cancellationToken);
+        ReadRowsAsync(query, TableRows.QueryName, options, cancellationToken);
 
     /// <summary>
     /// Lists current and recent training runs, newest first. Each silo remembers the last 50 runs that it drove, until it stops.

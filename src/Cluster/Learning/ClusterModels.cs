@@ -21,6 +21,9 @@ public sealed class ClusterModels
     private const int MaxRows = 100_000;
     private const int MaxScored = 10;
 
+    private const string SameSource =
+        "The training used the same source. Rows that the model has learned make its score too good, so score it on new rows only.";
+
     private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
 
     private readonly IGrainFactory _grains;
@@ -82,7 +85,7 @@ public sealed class ClusterModels
         await UploadAsync(name, onnx, options ?? new OnnxOptions(), null, null, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Scores the served version of a model and its ten newest ones on a table. The result has the newest first.</summary>
-    /// <remarks>The call does not detect rows that a version was trained on. Such rows make its score too good.</remarks>
+    /// <remarks>Training rows make a score too good. The score warns of the version's own source, but not of a copy of it.</remarks>
     /// <param name="name">The name of the model.</param>
     /// <param name="table">Rows with the inputs and the target. Those without a target are left out, unless the table is split.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
@@ -104,7 +107,9 @@ public sealed class ClusterModels
                 var file = await Catalog.FindFileAsync(name, version.Number, cancellationToken).ConfigureAwait(false);
                 var task = new ScoreVersionTask(rows, file);
                 var result = await table.Work.RunAsync<ScoreResult>(task, null, cancellationToken).ConfigureAwait(false);
-                scores.Add(new(version, version.Number == served, result.Score, null));
+                var isSource = rows.Name == version.Origin?.Source && rows.Name != TableRows.QueryName;
+                var score = isSource ? result.Score with { Warnings = result.Score.Warnings.Prepend(SameSource).ToArray() } : result.Score;
+                scores.Add(new(version, version.Number == served, score, null));
             }
             catch (LearningFailedException e)
             {

@@ -140,6 +140,9 @@ internal sealed record TableRows(
     [property: Id(2)] IReadOnlyList<string> Dropped,
     [property: Id(3)] string Name)
 {
+    /// <summary>The name of any query's rows.</summary>
+    public const string QueryName = "the query";
+
     // A silo that forwards a call drops unknown fields. This sentinel column name travels in Dropped, which all silos know.
     private const string NeedsRevision = "\0revision";
     private const string NeedsSecondRevision = "\0revision 2";

@@ -50,6 +50,16 @@ public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(sha
     }
 
     [Fact]
+    public async Task Score_OnTheSourceOfAVersion_WarnsForThatVersionOnly()
+    {
+        var file = Write(Enumerable.Range(0, 40).Select(i => $"{i}.5,{i}.5").Prepend("x,y"));
+        await FitAsync(file, "--target y --model ridge --publish seen");
+        await FitAsync(Write("x,y", "1.5,1.5", "2.5,2.5"), $"--target y --model ridge --test {file} --publish seen");
+
+        Assert.Contains("Version 1: The training used the same source", (await RunAsync("score", "seen", file)).Error);
+    }
+
+    [Fact]
     public async Task Versions_RecordTheirOrigin_WarnOfChanges_AndAreComparedOnNewRows()
     {
         var rows = Write("tickets,monthly,age,churn", "1,20.5,30,no", "4,80,41,yes", "2,50,50,", "0,30,60,no");

@@ -70,6 +70,22 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(["customer_id", "PostalCode"], named);
     }
 
+    // A third of the shops have 8 rows, and the others 12.
+    [Theory]
+    [InlineData(30, false, true)]
+    [InlineData(300, false, true)]
+    [InlineData(300, true, false)]
+    public async Task Boosting_CategoriesThatNoSplitCanUse_AreReported(int shops, bool stopsEarly, bool warns)
+    {
+        var rows = Enumerable.Range(0, shops).SelectMany(shop => Enumerable.Repeat($"s{shop},{shop % 7}.5", shop % 3 == 0 ? 8 : 12));
+        var boosting = new HistGradientBoostingRegressor { MaxIter = 1, EarlyStopping = stopsEarly };
+
+        var model = await FitAsync(new Pipeline(boosting), await ReadAsync(Write(rows.Prepend("shop,y"))));
+
+        var rare = model.Report.Warnings.Where(warning => warning.Contains("too rare")).Select(warning => warning.Split(',')[0]);
+        Assert.Equal(warns ? ["In 25% of the rows"] : [], rare);
+    }
+
     [Theory]
     [InlineData("y", "refund", "status", "days")]
     [InlineData("price", "tax")]

@@ -9,7 +9,7 @@ internal static class TrainingWarnings
     private const int MaxColumns = 10;
 
     /// <summary>Surveys the columns that a model takes as numbers and categories.</summary>
-    public static async Task<Findings> SurveyAsync(Trainer trainer, OpenTable table, long rows, bool hasClasses)
+    public static async Task<Findings> SurveyAsync(Trainer trainer, OpenTable table, long rows, Estimator estimator)
     {
         var (learner, features, target) = (trainer.Learner, trainer.View.Features, trainer.View.Target);
         int[] used = [.. features.Numbers.SkipLast(features.Dates.Length), .. features.Categories.Select(category => category.Index)];
@@ -33,7 +33,7 @@ internal static class TrainingWarnings
         {
             // A model of one column is meant to learn the target from it.
             var hasChoice = target is not null && features.UsedColumns().Count() > 1;
-            var suspects = hasChoice ? new SuspectColumns(survey.Sample.Join(used.Length), hasClasses) : null;
+            var suspects = hasChoice ? new SuspectColumns(survey.Sample.Join(used.Length), estimator.IsClassifier) : null;
             foreach (var (place, column) in used.Select(index => table.Source.Columns[index]).Index())
             {
                 var (values, isCategory) = (survey.Sample.Join(place), column.Kind == SourceColumnKind.Category);
@@ -53,14 +53,11 @@ internal static class TrainingWarnings
                         + "Declare it as a category (--category), or drop it (--drop).";
                 }
 
-                if (isCategory && features.Encoder!.IsOrdinal && column is { Categories.Length: > FeatureBins.Missing, Warning: null })
+                if (isCategory && column.Warning is null && estimator is HistGradientBoosting boosting && features.Encoder!.IsOrdinal
+                    && PercentRare(values, features.Encoder.Categories[^(used.Length - place)], rows, boosting) is >= 10 and var percent)
                 {
-                    var known = features.Encoder.Categories[^(used.Length - place)].Append(double.NaN).ToHashSet();
-                    if (100 * values.Count(value => !known.Contains(value)) / Math.Max(1, values.Length) is >= 10 and var percent)
-                    {
-                        yield return $"In {percent}% of the rows, column '{column.Name}' has a category that is too rare to learn from. "
-                            + "The model treats it as a missing value. Merge such categories, or train on more rows.";
-                    }
+                    yield return $"In {percent}% of the rows, column '{column.Name}' has a category that is too rare to learn from. "
+                        + "Merge such categories, or train on more rows.";
                 }
             }
         }
@@ -102,6 +99,20 @@ internal static class TrainingWarnings
             yield return $"The model never predicts '{string.Join("', '", missed.Take(MaxColumns).Select(one => one.Name))}'"
                 + $"{(missed.Count > MaxColumns ? " and others" : "")} for these rows. Try ClassWeight=balanced, or use the probabilities.";
         }
+    }
+
+    /// <summary>The percentage of sampled rows whose category the encoder omits, or that no split can use.</summary>
+    private static int PercentRare(double[] sample, double[] encoded, long rows, HistGradientBoosting boosting)
+    {
+        if (sample.Length < SuspectColumns.MinRows)
+            return 0;
+
+        // The encoder has applied the lower support already. Only a sample of all rows shows how many a category has.
+        var hasLowerSupport = encoded.Length > FeatureBins.Missing && BoostingPlan.StopsEarly(boosting.EarlyStopping, rows);
+        var support = hasLowerSupport || sample.Length < rows ? 0 : BinSearch.CategorySupport;
+        var known = encoded.ToHashSet();
+        var counts = sample.Where(value => !double.IsNaN(value)).CountBy(value => value);
+        return 100 * counts.Where(count => count.Value < support || !known.Contains(count.Key)).Sum(count => count.Value) / sample.Length;
     }
 }
 

@@ -42,7 +42,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var view = learner.View(table, features, target.Column) with { Weights = weights };
         var trainer = new Trainer(learner, workers, view, cancellationToken);
         var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
-        var (seen, suspects) = await TrainingWarnings.SurveyAsync(trainer, table, rows, target.Classes.Length > 0);
+        var (seen, suspects) = await TrainingWarnings.SurveyAsync(trainer, table, rows, estimator);
         learner.Step = Estimators.Name(estimator);
         Predictor model;
         try
