@@ -53,14 +53,12 @@ internal sealed class ReplicaJoiner(
             if (await storage.Replicas.JoinAsync(target.Shard, hosts.Local, target.Configuration) is not { } transfer)
                 return;
             var (epoch, lastPage) = (target.Configuration.Epoch, time.GetTimestamp());
+            var pages = new PageFetcher(transfer, (source, request) => FetchAsync(target.Shard, source, request));
             while (!transfer.IsComplete)
             {
                 if (time.GetElapsedTime(lastPage) > StallTimeout || (await storage.Replicas.GetEpochsAsync(target.Shard)).Epoch > epoch)
                     return;
-                var fetched = await Task.WhenAll(
-                    transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));
-                var added = fetched.Count(page => page.Response is { } response && transfer.TryAdd(page.Source, page.Request, response));
-                if (added > 0)
+                if (await pages.NextAsync())
                     lastPage = time.GetTimestamp();
                 else
                     await PauseAsync(target.Shard, transfer, hasWaited: time.GetElapsedTime(lastPage) > SourceTimeout);
@@ -92,19 +90,18 @@ internal sealed class ReplicaJoiner(
         await Task.Delay(hasWaited ? StalledPause : Pause, time);
     }
 
-    private async Task<(string Source, FetchRequest Request, FetchResponse? Response)> FetchAsync(
-        int shard, string source, FetchRequest request)
+    private async Task<FetchResponse?> FetchAsync(int shard, string source, FetchRequest request)
     {
         try
         {
             if (source == hosts.Local)
-                return (source, request, await storage.Replicas.FetchAsync(shard, request));
-            return (source, request, hosts.Find(source) is { } host ? await host.FetchAsync(shard, request) : null);
+                return await storage.Replicas.FetchAsync(shard, request);
+            return hosts.Find(source) is { } host ? await host.FetchAsync(shard, request) : null;
         }
         catch (Exception failure)
         {
             logger.FetchFailed(failure, shard, source);
-            return (source, request, null);
+            return null;
         }
     }
 }
