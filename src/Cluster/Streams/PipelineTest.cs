@@ -91,7 +91,7 @@ public static class PipelineTest
 #pragma warning restore CA5394
             simulation.Run(troubles);
             steps ??= simulation.Steps;
-            var counts = simulation.Record.Counts with { LastSetAside = null };
+            var counts = simulation.Record.Counts with { LastSetAside = null, LastWarning = null };
             firstCounts ??= counts;
             var results = simulated.ResultsOf<TResult>(0);
             first ??= results;

@@ -120,7 +120,7 @@ public sealed record StreamStatus
     [Id(18)]
     public DeadLetter? HeldAt { get; init; }
 
-    /// <summary>Gets warnings that explain why events are missing from results or why windows stay open, each with a remedy.</summary>
+    /// <summary>Gets warnings that explain why events are missing from results, windows stay open or predictions may be wrong.</summary>
     [Id(19)]
     public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 

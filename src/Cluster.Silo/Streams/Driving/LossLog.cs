@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>Logs that a stream has lost events to idleness or set events aside: immediately, then at most once a minute.</summary>
+/// <summary>Logs the <see cref="StreamStatuses.Losses"/> of a stream when they grow: immediately, then at most once a minute.</summary>
 internal sealed class LossLog(StoredStream stream, StreamServices services)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
@@ -13,7 +13,7 @@ internal sealed class LossLog(StoredStream stream, StreamServices services)
     public void Note(StreamRecord record)
     {
         var counts = record.Counts;
-        if ((counts.LateByIdleness, counts.SetAside) != (_logged.LateByIdleness, _logged.SetAside)
+        if ((counts.LateByIdleness, counts.SetAside, counts.Warned) != (_logged.LateByIdleness, _logged.SetAside, _logged.Warned)
             && (_loggedAt is not { } at || services.Time.GetElapsedTime(at) > Pause))
         {
             services.Logger.EventsMissing(stream.Plan.Name, string.Join(' ', StreamStatuses.Losses(counts)));

@@ -55,7 +55,7 @@ internal static class StreamStatuses
         };
     }
 
-    /// <summary>Returns warnings about lost events that the user may not expect.</summary>
+    /// <summary>Returns warnings about lost events and doubtful predictions that the user may not expect.</summary>
     public static IEnumerable<string> Losses(EventCounts counts)
     {
         if (counts.LateByIdleness > 0)
@@ -67,5 +67,8 @@ internal static class StreamStatuses
 
         if (counts.LastSetAside is { } last)
             yield return $"Set aside: {counts.SetAside:N0}. The last one was {BadEvents.Describe(last)}";
+
+        if (counts.LastWarning is { } warning)
+            yield return $"Predictions with warnings: {counts.Warned:N0}. The last one was from {warning}";
     }
 }

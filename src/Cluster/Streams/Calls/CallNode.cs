@@ -19,8 +19,8 @@ internal interface ICallNode
 /// <summary>The concurrent calls per silo, the events per call, and the timeout of one attempt.</summary>
 internal sealed record CallLimits(int Concurrency, int Batch, TimeSpan Timeout);
 
-/// <summary>An event's result, or the error that makes it a bad event.</summary>
-internal readonly record struct CallOutcome<T>(T? Result, Exception? Error);
+/// <summary>An event's result with any warning for the stream's status, or the error that makes it a bad event.</summary>
+internal readonly record struct CallOutcome<T>(T? Result, Exception? Error, string? Warning = null);
 
 /// <summary>The context of an item, which lets another task continue processing it.</summary>
 /// <param name="Time">The item's event time, and the clocks when it arrived.</param>

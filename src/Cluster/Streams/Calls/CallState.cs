@@ -64,10 +64,13 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
         for (StartCalls(); _calls.TryPeek(out var first) && (first.Outcomes.IsCompleted || _flow.Run.IsSimulated); StartCalls())
         {
             var outcomes = _calls.Dequeue().Outcomes.GetAwaiter().GetResult();
-            foreach (var ((origin, item), (result, error)) in first.Events.Zip(outcomes))
+            foreach (var ((origin, item), (result, error, warning)) in first.Events.Zip(outcomes))
             {
                 _flow.Resume(origin);
                 _flow.Stamper?.Follow(_stamps.Dequeue());
+                if (warning is not null)
+                    _flow.Outcomes.Add(new EventCounts { Warned = 1, LastWarning = warning });
+
                 if (error is null)
                     _flow.BranchesOf(node).Take(result!);
                 else

@@ -31,7 +31,9 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
             if (predictions[0].Version == model.Version)
             {
                 return [.. events.Zip(predictions, (item, made) => new CallOutcome<Predicted<T>>(
-                    new(item, made.Label, made.Number, made.Scores, made.Version, made.Warnings), null))];
+                    new(item, made.Label, made.Number, made.Scores, made.Version, made.Warnings),
+                    null,
+                    made.Warnings is [var first, ..] ? $"version {made.Version} of {Model}: {first}" : null))];
             }
         }
         catch (Exception e) when (e is LearningFailedException or MessageTooLargeException || !CallFailures.IsTransient(e))

@@ -405,7 +405,11 @@ internal sealed class StreamMember(
             Events = ended.Events,
             SourceEvents = ended.SourceEvents,
             Late = ended.Counts.Late,
-            Counts = ended.Counts with { LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null },
+            Counts = ended.Counts with
+            {
+                LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null,
+                LastWarning = ended.Counts.LastWarning is { } warning ? BadEvents.Shorten(warning) : null,
+            },
             Stages = ended.Stages,
         };
     }

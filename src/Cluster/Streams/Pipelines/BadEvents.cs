@@ -40,7 +40,7 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 
     public bool IsSkipped(DeadLetter letter) => skipped is { Count: > 0 } && skipped.Contains(IdOf(letter));
 
-    private static string Shorten(string text)
+    public static string Shorten(string text)
     {
         var letters = text.EnumerateRunes().Take(ShortText + 1)
             .Select(letter => Rune.IsControl(letter) ? $"\\u{letter.Value:x4}" : $"{letter}").ToList();

@@ -48,19 +48,23 @@ internal sealed class ReadingMeter(Func<long> clock)
     }
 }
 
-/// <summary>Counts the events that contributed to no result, by reason.</summary>
+/// <summary>Counts the events that contributed to no result, by reason, and the predictions that had warnings.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EventCounts")]
 internal readonly record struct EventCounts(
     [property: Id(0)] long Late,
     [property: Id(1)] long LateByIdleness,
     [property: Id(2)] long Filtered,
     [property: Id(3)] long SetAside,
-    [property: Id(4)] DeadLetter? LastSetAside)
+    [property: Id(4)] DeadLetter? LastSetAside,
+    [property: Id(5)] long Warned,
+    [property: Id(6)] string? LastWarning)
 {
     public static EventCounts operator +(EventCounts first, EventCounts next) => new(
         first.Late + next.Late,
         first.LateByIdleness + next.LateByIdleness,
         first.Filtered + next.Filtered,
         first.SetAside + next.SetAside,
-        next.LastSetAside ?? first.LastSetAside);
+        next.LastSetAside ?? first.LastSetAside,
+        first.Warned + next.Warned,
+        next.LastWarning ?? first.LastWarning);
 }

@@ -151,6 +151,27 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
         Assert.Contains("did not occur", Assert.Single(File.ReadLines(_folder.File("dead.json"))));
     }
 
+    [LongFact]
+    public async Task Predict_WithUnseenCategories_WarnsInTheStatus_AlsoAfterARestart()
+    {
+        await PublishAsync("calls-unseen", "floor_area", 10, new OneHotEncoder { IgnoreUnknown = true });
+        var outputs = silos.Streams.From(new PushedEvents<Flat>()).Predict("calls-unseen").Select(made => made.Number)
+            .ToView("calls_unseen");
+        var stream = await outputs.StartAsync("calls-unseen", Token);
+        await stream.PushAsync([new Flat(1, 1, "Cork")], cancellationToken: Token);
+        Assert.Empty((await UntilAsync(stream, now => now.Events == 1)).Warnings);
+
+        await stream.PushAsync([new Flat(2, 1, "Atlantis"), new Flat(3, 1, "Graz"), new Flat(4, 2, "Atlantis")], cancellationToken: Token);
+        await UntilAsync(stream, now => now.Events == 4);
+        await stream.StopAsync(Token);
+        stream = await outputs.StartAsync("calls-unseen", Token);
+
+        Assert.StartsWith(
+            "Predictions with warnings: 2. The last one was from version 1 of calls-unseen: 'Atlantis' did not occur in column 'city'",
+            Assert.Single((await stream.GetStatusAsync(Token)).Warnings));
+        await stream.StopAsync(Token);
+    }
+
     [LongestFact]
     public async Task Predict_FollowsNewVersions_AndWaitsAtOneThatDoesNotFit()
     {
@@ -206,13 +227,13 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
     private static Task<StreamStatus> UntilAsync(StreamJob stream, Func<StreamStatus, bool> holds) =>
         Eventually.GivesAsync(() => stream.GetStatusAsync(Token), holds);
 
-    private async Task PublishAsync(string name, string column, int slope)
+    private async Task PublishAsync(string name, string column, int slope, OneHotEncoder? encoder = null)
     {
         var file = _folder.File($"{slope}.csv");
         var rows = Enumerable.Range(0, 30).Select(i => $"{i},{(i % 2 == 0 ? "Cork" : "Graz")},{(slope * i) + (i % 2 * 100)}");
         await File.WriteAllLinesAsync(file, rows.Prepend($"{column},city,rent"), Token);
         var table = await silos.Client.Learning.ReadAsync(file, cancellationToken: Token);
-        var model = await new Pipeline(new SimpleImputer(), new OneHotEncoder(), new LinearRegression())
+        var model = await new Pipeline(new SimpleImputer(), encoder ?? new OneHotEncoder(), new LinearRegression())
             .FitAsync(table, "rent", cancellationToken: Token);
         await silos.Client.Models.PublishAsync(name, model, Token);
     }
