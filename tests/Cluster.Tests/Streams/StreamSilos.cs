@@ -26,7 +26,9 @@ public sealed class StreamSilos : IAsyncLifetime
         Silos = await Task.WhenAll(
             Enumerable.Range(1, 2)
                 .Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams().AddOnnxModels(), settings)));
-        Client = await _cluster.StartClientAsync();
+
+        // Parallel tests share this process, and their garbage collections can pause it for longer than the default timeout.
+        Client = await _cluster.StartClientAsync(client => client.CallTimeout = TimeSpan.FromSeconds(30));
     }
 
     public async ValueTask DisposeAsync()

@@ -1,12 +1,15 @@
 using System.Text;
 using Cluster.Data.Kafka;
 using Cluster.Streams;
+using Cluster.Tests.Locks;
 using Confluent.Kafka;
 using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Tests.Streams.Outputs;
 
 /// <summary>Tests writing to a Kafka topic.</summary>
+/// <remarks>They run alone, because a garbage collection for another test can outlast the linger time and split a batch.</remarks>
+[Collection(nameof(Alone))]
 public sealed class KafkaSinkTests : IDisposable
 {
     private readonly MockKafka _kafka = new(("notes", 1), ("wide", 16));
