@@ -24,6 +24,9 @@ internal sealed class BinSearch(BoostingSettings settings, BoostingPlan plan, Gr
     /// </summary>
     public const double PageSupport = 6;
 
+    /// <summary>The most categories of a page that one split sends left, as in LightGBM. Larger subsets fit the noise.</summary>
+    private const int MaxPageSubset = 32;
+
     private readonly bool[] _hasMissing = Array.ConvertAll(root.Features, bins => bins[^1].Rows > 0);
     private readonly int[] _order = [.. Enumerable.Range(0, plan.Features.Length).OrderBy(feature => !plan.Features[feature].IsCategory)];
 
@@ -85,8 +88,10 @@ internal sealed class BinSearch(BoostingSettings settings, BoostingPlan plan, Gr
         if (count < (isPage ? 1 : 2))
             return;
 
-        // The categories of other pages always go right, so any part of a page may go left.
-        var (low, high) = isPage ? (order[..count], order[..count]) : (order[..((count + 1) / 2)], order[(count / 2 + 1)..count]);
+        // The categories of other pages always go right, so more than half of a page may go left.
+        var (low, high) = isPage
+            ? (order[..Math.Min(count, MaxPageSubset)], order[Math.Max(0, count - MaxPageSubset)..count])
+            : (order[..((count + 1) / 2)], order[(count / 2 + 1)..count]);
         Array.Reverse(high);
         foreach (var end in (ReadOnlySpan<int[]>)[low, high])
         {
