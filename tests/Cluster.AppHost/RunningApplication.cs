@@ -7,7 +7,7 @@ namespace Cluster.AppHostTests;
 /// <summary>The whole application, started once for all tests with its own data folder.</summary>
 public sealed class RunningApplication : IAsyncLifetime
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(8);
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-apphost-").FullName;
 
     public DistributedApplication Application { get; private set; } = null!;
@@ -20,9 +20,10 @@ public sealed class RunningApplication : IAsyncLifetime
     {
         // Aspire probes for a container engine at startup. The tests need none, and must not use the machine's.
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
+        var ports = TestKit.FreePorts.ForAppHost().Select(one => $"--{one.Key}={one.Value}".Replace("__", ":", StringComparison.Ordinal));
         var data = Folder;
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
-            [$"--data={data}", "--plain=true", "--silos=3", "--Cluster:Registers:QuotaBytes=200000123"]);
+            [$"--data={data}", "--plain=true", "--silos=3", "--Cluster:Registers:QuotaBytes=200000123", .. ports]);
         Application = await builder.BuildAsync();
         await Application.StartAsync();
         Control = new ControlClient(ControlClient.FindIn(data)!);

@@ -8,10 +8,10 @@ internal static class Polling
     public static float Milliseconds => (float)Limit.TotalMilliseconds;
 
     /// <summary>Polls until the result meets the condition. On timeout, fails with the last result.</summary>
-    public static async Task<T> UntilAsync<T>(Func<Task<T>> ask, Func<T, bool> isRight, string what)
+    public static async Task<T> UntilAsync<T>(Func<Task<T>> ask, Func<T, bool> isRight, string what, TimeSpan? timeout = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(timeout ?? Limit);
         var last = "nothing was answered";
         while (!limit.IsCancellationRequested)
         {
@@ -21,7 +21,7 @@ internal static class Polling
                 if (isRight(answer))
                     return answer;
 
-                last = $"the last answer was {answer}";
+                last = $"the last answer was {(answer is IEnumerable<object> items ? string.Join('\n', items) : answer)}";
             }
             catch (HttpRequestException e)
             {
@@ -31,6 +31,6 @@ internal static class Polling
             await Task.Delay(200, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        throw new TimeoutException($"Waited {Limit} for {what}; {last}.");
+        throw new TimeoutException($"Waited {timeout ?? Limit} for {what}; {last}.");
     }
 }

@@ -14,6 +14,9 @@ namespace Cluster.Browser;
 /// </summary>
 public sealed class RunningCluster : IAsyncLifetime
 {
+    /// <summary>A start takes half a minute alone, and over two minutes while other tests start their clusters on two cores.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(8);
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-browser-");
     private ProgramRun? _appHost;
 
@@ -38,7 +41,7 @@ public sealed class RunningCluster : IAsyncLifetime
     internal int Silos { get; init; } = 3;
 
     /// <summary>The AppHost's environment. Silos on one machine distribute queries only if a size threshold is set.</summary>
-    internal Dictionary<string, string> Variables { get; } = new()
+    internal Dictionary<string, string> Variables { get; } = new(FreePorts.ForAppHost())
     {
         ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture),
         ["Cluster__Backup__Path"] = "store://main/backups",
@@ -66,7 +69,8 @@ public sealed class RunningCluster : IAsyncLifetime
             },
             all => all.Any(resource => resource is { Name: "dashboard", State: ResourceState.Running })
                 && all.All(resource => resource.Group != "silo" || resource.State == ResourceState.Running),
-            "the dashboard and the silos to run");
+            "the dashboard and the silos to run",
+            StartTimeout);
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
         if (Variables.TryGetValue("Cluster__Dashboard__Token", out var token))
             Http.DefaultRequestHeaders.Authorization = new("Bearer", token);

@@ -34,7 +34,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
         };
         // Aspire probes for a container engine at startup. Tests must not use the machine's.
         info.Environment["DOCKER_HOST"] = $"unix://{folder}/none.sock";
-        foreach (var (name, value) in Variables)
+        foreach (var (name, value) in args is ["up", ..] ? FreePorts.ForAppHost().Concat(Variables) : Variables)
             info.Environment[name] = value;
 
         return Process.Start(info)!;

@@ -166,7 +166,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     private async Task StartAsync(params string[] arguments)
     {
         await PackedLibraries.DotnetAsync(_folder.File("AppHost"), [], "build");
-        _appHost = Process.Start(new ProcessStartInfo("dotnet", [_folder.File("AppHost/bin/Debug/net10.0/AppHost.dll"), .. arguments])
+        var start = new ProcessStartInfo("dotnet", [_folder.File("AppHost/bin/Debug/net10.0/AppHost.dll"), .. arguments])
         {
             WorkingDirectory = _folder.File("AppHost"),
             RedirectStandardOutput = true,
@@ -180,7 +180,11 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
                 ["FILE"] = _folder.File("sales.csv"),
                 ["ASPNETCORE_ENVIRONMENT"] = "Development",
             },
-        })!;
+        };
+        foreach (var (name, value) in FreePorts.ForAppHost())
+            start.Environment[name] = value;
+
+        _appHost = Process.Start(start)!;
         _appHost.OutputDataReceived += Keep;
         _appHost.ErrorDataReceived += Keep;
         _appHost.BeginOutputReadLine();
