@@ -88,7 +88,7 @@ internal sealed class BinSearch(BoostingSettings settings, BoostingPlan plan, Gr
         if (count < (isPage ? 1 : 2))
             return;
 
-        // The categories of other pages always go right, so more than half of a page may go left.
+        // The categories of other pages always go right, so a page's two ends may overlap.
         var (low, high) = isPage
             ? (order[..Math.Min(count, MaxPageSubset)], order[Math.Max(0, count - MaxPageSubset)..count])
             : (order[..((count + 1) / 2)], order[(count / 2 + 1)..count]);
