@@ -21,7 +21,7 @@ internal interface ISqlStatementGrain : IGrainWithGuidKey
     [Alias("DeleteExport"), Idempotent, AlwaysInterleave]
     Task DeleteExportAsync(Guid attempt, CancellationToken cancellationToken);
 
-    [Alias("ListTables"), Idempotent, AlwaysInterleave]
+    [Alias("ListTables"), Idempotent, AlwaysInterleave, ResponseTimeout("00:00:30")]
     Task<SqlTableInfo[]> ListTablesAsync(CancellationToken cancellationToken);
 }
 

@@ -26,6 +26,9 @@ public class SqlCluster : IAsyncLifetime
     /// <summary>Overrides each silo's services after all other configuration.</summary>
     internal Action<IServiceCollection> Services { get; init; } = _ => { };
 
+    /// <summary>Whether the client has the deadlines and retries that <c>AddCluster</c> gives to an application.</summary>
+    internal bool HasDeadlines { get; init; }
+
     /// <summary>The folder of the store <c>main</c>. The store <c>data</c> is <see cref="QueryFiles.Folder"/>.</summary>
     internal string StoreFolder => _store.Path;
 
@@ -55,6 +58,9 @@ public class SqlCluster : IAsyncLifetime
             builder.ConfigureClient(client =>
                 client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(2)));
         }
+
+        if (HasDeadlines)
+            builder.ConfigureClient(client => client.Services.AddCluster(client.Configuration));
 
         builder.ConfigureSilo((_, silo) => Services(silo.Services));
         Silos = builder.Build();

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Cluster.Shared;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
@@ -12,16 +11,26 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
     /// <summary>Entries expire, because there is no notification when a view's files change.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
 
-    /// <summary>The timeout for all views together, so that a listing completes before its caller times out.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    /// <summary>
+    /// The timeout for one view, and for all views of a listing together. It must be shorter than the response timeout of
+    /// <see cref="ISqlStatementGrain.ListTablesAsync"/>.
+    /// </summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly ConcurrentDictionary<string, (string Inputs, long At, SqlTableInfo View)> _known = new(StringComparer.Ordinal);
+    /// <summary>Holds running descriptions too. A client repeats a slow listing, and each repeat would otherwise start a worker.</summary>
+    private readonly Dictionary<string, (string Inputs, long At, Task<SqlTableInfo> View)> _known = new(StringComparer.Ordinal);
 
     /// <summary>Fills in the columns of the views in a listing of the entries.</summary>
     public async Task DescribeAsync(List<CatalogEntry> entries, SqlTableInfo[] listed, CancellationToken cancellationToken)
     {
-        foreach (var expired in _known.Where(known => time.GetElapsedTime(known.Value.At) > MaxAge))
-            _known.TryRemove(expired);
+        lock (_known)
+        {
+            foreach (var (name, known) in _known)
+            {
+                if (time.GetElapsedTime(known.At) > MaxAge || known.View is { IsCompleted: true, IsCompletedSuccessfully: false })
+                    _known.Remove(name);
+            }
+        }
 
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -29,27 +38,20 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
         foreach (var (index, entry) in entries.Index().Where(entry => entry.Item.ViewSql is not null))
         {
             var inputs = string.Join('\0', Inputs(entry.Name, byName, []));
-            if (_known.TryGetValue(entry.Name, out var known) && known.Inputs == inputs)
-            {
-                listed[index] = known.View;
-                continue;
-            }
-
-            // Only the view that used up the time is remembered as slow. The next listing continues after it.
-            var isLate = timeout.IsCancellationRequested;
             try
             {
-                listed[index] = await DescribeAsync(listed[index], stop.Token).ConfigureAwait(false);
+                listed[index] = await FindOrStart(listed[index], inputs, stop.Token).WaitAsync(stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (timeout.IsCancellationRequested)
             {
-                listed[index] = listed[index] with { Error = $"Describing the views took too long. Run DESCRIBE {entry.Name}." };
+                // A description that has started runs on, and the next listing continues with it.
+                listed[index] = TimedOut(listed[index]);
             }
-
-            if (!isLate)
-                _known[entry.Name] = (inputs, time.GetTimestamp(), listed[index]);
         }
     }
+
+    private static SqlTableInfo TimedOut(SqlTableInfo view) =>
+        view with { Error = $"Describing the views took too long. Run DESCRIBE {view.Name}." };
 
     /// <summary>Returns the definition of a table or view, and those of its possible dependencies.</summary>
     private static List<string> Inputs(string name, Dictionary<string, (CatalogEntry, SqlTableInfo)> all, HashSet<string> seen) =>
@@ -60,12 +62,34 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
             ]
             : [];
 
-    private async Task<SqlTableInfo> DescribeAsync(SqlTableInfo view, CancellationToken stop)
+    private Task<SqlTableInfo> FindOrStart(SqlTableInfo view, string inputs, CancellationToken stop)
     {
-        var question = new SqlQuestion($"DESCRIBE FROM {SqlText.Identifier(view.Name)}", new byte[sizeof(int)], "", int.MaxValue);
-        var answer = await queries.RunAsync(question, stop).ConfigureAwait(false);
-        var rows = answer.Table is { } table ? SqlTable.Read(table).Rows : [];
-        var columns = rows.Select(row => new SqlTableColumn((string)row[0]!, (string)row[1]!, IsNullable: true));
-        return view with { Columns = columns.ToArray(), Error = answer.Error };
+        lock (_known)
+        {
+            if (!_known.TryGetValue(view.Name, out var known) || known.Inputs != inputs)
+            {
+                stop.ThrowIfCancellationRequested();
+                _known[view.Name] = known = (inputs, time.GetTimestamp(), Task.Run(() => DescribeAsync(view), CancellationToken.None));
+            }
+
+            return known.View;
+        }
+    }
+
+    private async Task<SqlTableInfo> DescribeAsync(SqlTableInfo view)
+    {
+        using var timeout = new CancellationTokenSource(Timeout, time);
+        try
+        {
+            var question = new SqlQuestion($"DESCRIBE FROM {SqlText.Identifier(view.Name)}", new byte[sizeof(int)], "", int.MaxValue);
+            var answer = await queries.RunAsync(question, timeout.Token).ConfigureAwait(false);
+            var rows = answer.Table is { } table ? SqlTable.Read(table).Rows : [];
+            var columns = rows.Select(row => new SqlTableColumn((string)row[0]!, (string)row[1]!, IsNullable: true));
+            return view with { Columns = columns.ToArray(), Error = answer.Error };
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            return TimedOut(view);
+        }
     }
 }
