@@ -117,6 +117,8 @@ public sealed class DiscoveryFaultTests(ThreeSilos silos, ITestOutputHelper outp
         output.WriteLine(refused.Message);
         Assert.Contains("0.2.0 or earlier", refused.Message, StringComparison.Ordinal);
 
+        // A watch that waits for long pins many keys to the old silo's gateway. Later watches must get past them.
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(key => registers.InspectorOn(key).StatisticsAsync()));
         cluster.Running(NodeProcess.NodeAssembly());
         await Task.WhenAll(cluster.StartAsync("silo-2"), cluster.StartAsync("silo-3"));
         await SurelyAsync(async () => await watch.FirstAsync(change => change.Kind == PrefixEventKind.Listed, Token));

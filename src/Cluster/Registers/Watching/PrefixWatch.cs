@@ -103,7 +103,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         {
             var reply = await route.Answer!.ConfigureAwait(false);
             route.Answer = null;
-            (route.GatewayKey, route.Failures) = reply is null ? (NextGatewayKey(), route.Failures + 1) : (route.GatewayKey, 0);
+            (route.GatewayKey, route.Failures) = reply is null ? (RandomGatewayKey(), route.Failures + 1) : (route.GatewayKey, 0);
             if (reply?.News is { } news)
             {
                 _follower.Receive(silo, news, Now);
@@ -165,6 +165,9 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         mayHaveTakenEffect: false);
 
     private int NextGatewayKey() => _lastGatewayKey = (_lastGatewayKey + 1) % GatewayKeyCount;
+
+    /// <summary>Earlier watches may have pinned the next keys to the gateway that just failed, so a retry jumps away from them.</summary>
+    private int RandomGatewayKey() => _lastGatewayKey = Random.Shared.Next(GatewayKeyCount);
 
     /// <summary>The route to one silo. Orleans connects different keys to different gateways.</summary>
     private sealed class Route(int gatewayKey)
