@@ -74,7 +74,8 @@ public sealed class Podman : IAsyncDisposable
     public Task<string> AddressAsync(string name) =>
         RunAsync("inspect", "--format", $"{{{{(index .NetworkSettings.Networks \"{_network}\").IPAddress}}}}", NameOf(name));
 
-    public Task<string> LogAsync(string name) => RunAsync("logs", "--tail", "2000", NameOf(name));
+    /// <remarks>Avoids podman's <c>--tail</c>, which breaks a line that the container wrote in pieces.</remarks>
+    public async Task<string> LogAsync(string name) => string.Join('\n', (await RunAsync("logs", NameOf(name))).Split('\n').TakeLast(2000));
 
     public async Task<bool> IsHealthyAsync(string name) => (await TryRunAsync("healthcheck", "run", NameOf(name))).ExitCode == 0;
 
