@@ -11,7 +11,15 @@ internal static partial class FailureText
 
     public static string Of(string message, WorkerRequest request)
     {
-        message = message.Trim();
+        // DuckDB ends an internal error with its native stack trace, which shows the silo's paths and memory addresses.
+        message = message.Split("\n\nStack Trace:\n")[0].Trim();
+        if (message.Contains("Failed to bind \"read_csv", StringComparison.Ordinal)
+            && message.Contains("must return at least one column", StringComparison.Ordinal))
+        {
+            return "The CSV files have no rows, and some are empty, so their columns are unknown. Remove the empty files, or give the "
+                + "columns, as in FROM read_csv('*.csv', auto_detect = false, header = true, columns = {'id': 'BIGINT'}).";
+        }
+
         if (CsvLine().Match(message) is { Success: true } line && CsvFile().Match(message) is { Success: true } file)
         {
             var reason = message[(line.Index + line.Length)..].Split("\n\n")[0].Trim();

@@ -49,6 +49,21 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains(place, error, StringComparison.Ordinal);
     }
 
+    [LongTheory]
+    [InlineData("", "'days/*.csv'")]
+    [InlineData("id,amount\n", "read_csv('days/*.csv', delim = ',')")]
+    public async Task CsvFiles_WithoutRows_AreNamedAsTheCause_WithoutAStackTrace(string first, string from)
+    {
+        Directory.CreateDirectory(In("days"));
+        File.WriteAllText(In("days/1.csv"), first);
+        File.WriteAllText(In("days/2.csv"), "");
+
+        var error = await ErrorAsync($"SELECT count(*) FROM {from}");
+
+        Assert.DoesNotContain("Stack Trace", error, StringComparison.Ordinal);
+        Assert.Contains("Remove the empty files", error, StringComparison.Ordinal);
+    }
+
     // If one of these statements did run, it would touch only this test's folder.
     [LongTheory]
     [InlineData("COPY (SELECT 1) TO 'written.csv'")]
