@@ -16,7 +16,7 @@ internal static partial class FailureText
         if (message.Contains("Failed to bind \"read_csv", StringComparison.Ordinal)
             && message.Contains("must return at least one column", StringComparison.Ordinal))
         {
-            return "The CSV files have no rows, and some are empty, so their columns are unknown. Remove the empty files, or give the "
+            return "The columns are unknown, because the first CSV files are empty or have no rows. Remove the empty files, or give the "
                 + "columns, as in FROM read_csv('*.csv', auto_detect = false, header = true, columns = {'id': 'BIGINT'}).";
         }
 

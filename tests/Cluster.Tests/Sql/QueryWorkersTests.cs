@@ -64,6 +64,19 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("Remove the empty files", error, StringComparison.Ordinal);
     }
 
+    [LongFact]
+    public async Task CsvRows_AfterManyEmptyFiles_AreReadByTheErrorsRemedy()
+    {
+        for (var day = 10; day < 25; day++)
+            File.WriteAllText(In($"{day}.csv"), "");
+        File.WriteAllText(In("25.csv"), "id\n1\n2\n");
+
+        var error = await ErrorAsync("FROM read_csv('*.csv', delim = ',')");
+
+        Assert.Contains("the first CSV files are empty", error, StringComparison.Ordinal);
+        Assert.Equal(2, (await TableAsync(error.Split("as in ")[1].TrimEnd('.'))).Rows.Count);
+    }
+
     // If one of these statements did run, it would touch only this test's folder.
     [LongTheory]
     [InlineData("COPY (SELECT 1) TO 'written.csv'")]
