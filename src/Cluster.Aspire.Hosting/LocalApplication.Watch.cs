@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.LocalHosting.Control;
 using Microsoft.Extensions.Logging;
 
@@ -77,7 +78,7 @@ internal sealed partial class LocalApplication
     /// <summary>Removes Aspire's timestamp, because the log store adds its own.</summary>
     private static string WithoutTime(string line) =>
         line.IndexOf(' ', StringComparison.Ordinal) is > 19 and var end && line[4] == '-' && line[10] == 'T'
-            && DateTime.TryParse(line.AsSpan(0, end), out _)
+            && DateTime.TryParse(line.AsSpan(0, end), CultureInfo.InvariantCulture, out _)
             ? line[(end + 1)..]
             : line;
 

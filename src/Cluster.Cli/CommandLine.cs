@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using System.Globalization;
 using Cluster.Cli.Backup;
 using Cluster.Cli.Certificates;
 using Cluster.Cli.Connection;
@@ -77,6 +78,8 @@ internal sealed class CommandLine
     /// <summary>Runs one command line and returns its exit code; it never throws.</summary>
     public async Task<int> RunAsync(string[] args, CancellationToken cancellationToken = default)
     {
+        // Scripts read the output, so it is the same on every machine.
+        CultureInfo.CurrentCulture = CultureInfo.CurrentUICulture = CultureInfo.InvariantCulture;
         var json = args.TakeWhile(arg => arg != "--").Contains(GlobalOptions.JsonName);
         var verbose = args.TakeWhile(arg => arg != "--").Contains(GlobalOptions.VerboseName);
         var errors = new ErrorReporter(Terminal.Error, json, verbose);

@@ -147,7 +147,8 @@ internal static partial class CsvDetection
     // As in city,2023,2024.
     private static bool HasYears(byte[][] row)
     {
-        var years = row.Where(field => NumberText.IsNumber(field)).Select(field => int.TryParse(field, out var year) ? year : 0).ToList();
+        var years = row.Where(field => NumberText.IsNumber(field))
+            .Select(field => int.TryParse(field, CultureInfo.InvariantCulture, out var year) ? year : 0).ToList();
         return years is [>= 1900 and <= 2100, _, ..] && years.Index().All(year => year.Item == years[0] + year.Index);
     }
 

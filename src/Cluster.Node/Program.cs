@@ -4,6 +4,7 @@ using Orleans.Configuration;
 using Orleans.Dashboard;
 using Orleans.Runtime;
 
+NodeCulture.Choose();
 if (NodeConfiguration.Explain(args) is { } explanation)
 {
     await Console.Error.WriteLineAsync(explanation);

@@ -59,7 +59,7 @@ internal sealed class SourceColumns
         {
             var markers = fields.Markers
                 .Where(text => column.Kind == SourceColumnKind.Number || settings.IsMissing(Encoding.UTF8.GetBytes(text)));
-            return column with { Markers = [.. markers.Except(settings.Missing ?? []).Order()] };
+            return column with { Markers = [.. markers.Except(settings.Missing ?? []).Order(StringComparer.Ordinal)] };
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed partial class LogStore : IDisposable
             var line = new LogLine(_time.GetUtcNow(), resource, isError, text);
             try
             {
-                log.File?.WriteLine($"{line.At.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ")} {(isError ? "err" : "out")} {text}");
+                log.File?.WriteLine($"{line.At.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ} {(isError ? "err" : "out")} {text}");
                 if (log.File?.BaseStream.Position >= FileLimit)
                 {
                     log.File.Dispose();

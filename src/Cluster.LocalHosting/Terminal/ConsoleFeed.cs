@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.LocalHosting.Control;
 
 namespace Cluster.LocalHosting.Terminal;
@@ -70,7 +71,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     {
         var statuses = await SettledAsync();
         var failed = statuses.Where(s => s.State == ResourceState.FailedToStart).ToList();
-        var seconds = (_time.GetUtcNow() - _application.StartedAt).TotalSeconds.ToString("0.0");
+        var seconds = (_time.GetUtcNow() - _application.StartedAt).TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture);
         _console.WriteLine("");
         _console.WriteLine(failed.Count == 0 ? $"The cluster started in {seconds} s." : "Not everything could be started:");
         failed.ForEach(s => _console.WriteLine($"  {s.Name}: {s.Reason}{(s.LogFile is null ? "" : $" (log: {s.LogFile})")}"));

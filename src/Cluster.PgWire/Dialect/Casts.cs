@@ -127,7 +127,8 @@ internal static class Casts
             return value with { Type = type, Sql = text is not null && type == PgType.Text ? value.Sql : Native(value, type).Sql };
 
         text = type.Name == "interval" ? text.Replace(" +", " ", StringComparison.Ordinal) : text;
-        text = Regex.Match(text, $@"^ *{pattern} *\z", RegexOptions.NonBacktracking) is { Success: true } match
+        text = Regex.Match(text, $@"^ *{pattern} *\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
+            is { Success: true } match
             ? match.Groups[1].Value
             : throw new PgException(SqlState.InvalidText, $"\"{text}\" {Misspelled(type, example)}");
 
@@ -135,7 +136,12 @@ internal static class Casts
         _ = IsImplicit(type, PgType.Float8) ? Parameter.Of(0, type, text) : null;
         text = IsInteger(type) ? $"{long.Parse(text, CultureInfo.InvariantCulture)}" : text;
         value = type == PgType.Numeric ? Numerics.Of(Term.Quote(text), Parameter.DigitsOf([text]).Scale) : Read(Term.Quote(text), type);
-        var fits = type.Name switch { "int2" => short.TryParse(text, out _), "int4" => int.TryParse(text, out _), _ => true };
+        var fits = type.Name switch
+        {
+            "int2" => short.TryParse(text, CultureInfo.InvariantCulture, out _),
+            "int4" => int.TryParse(text, CultureInfo.InvariantCulture, out _),
+            _ => true,
+        };
         return fits
             ? value with { IsConstant = true, Text = text }
             : throw new PgException(SqlState.OutOfRange, $"{text} is outside the range of {type.SqlName}.");

@@ -111,7 +111,7 @@ internal static partial class Functions
         ("any", _) => true,
         ("any[]", var value) => value.Type?.Element is not null,
         (['\'', .. var pattern, _], var value) => value is { IsConstant: true, TypeName: "text" or "unknown" }
-            && (value.Text is null || Regex.IsMatch(value.Text, $@"(?is)^({pattern})\z")),
+            && (value.Text is null || Regex.IsMatch(value.Text, $@"(?is)^({pattern})\z", RegexOptions.CultureInvariant)),
         var (type, value) => Casts.IsImplicit(value.Type, PgType.Named(type)!),
     };
 

@@ -151,7 +151,7 @@ internal sealed partial class Translator
         _reader.Position += name is null ? 1 : 0;
         if (_reader.Take([.. Enumerable.Repeat(")", open)]) && NextRank == Rank.None && _reader.Next is not ("." or "(" or ['\'', ..]))
         {
-            if (long.TryParse(number, out var position))
+            if (long.TryParse(number, CultureInfo.InvariantCulture, out var position))
                 return position > 0 ? number : throw WrongCount();
 
             if (decimal.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out _) || DialectReader.IsString(number)

@@ -1,10 +1,14 @@
+using System.Globalization;
+
 namespace Cluster.PgWire;
 
 /// <summary>The operands of expressions: constants, parameters, columns, calls and subqueries.</summary>
 internal sealed partial class Translator
 {
     private static Term Number(string text) => Casts.Convert(
-        Term.Untyped(text), int.TryParse(text, out _) ? PgType.Int4 : long.TryParse(text, out _) ? PgType.Int8 : PgType.Numeric);
+        Term.Untyped(text),
+        int.TryParse(text, CultureInfo.InvariantCulture, out _) ? PgType.Int4
+        : long.TryParse(text, CultureInfo.InvariantCulture, out _) ? PgType.Int8 : PgType.Numeric);
 
     private Term Primary()
     {
@@ -45,7 +49,7 @@ internal sealed partial class Translator
     {
         var (type, name, _) = TypeName();
         var text = _reader.String();
-        if (name == "interval" && int.TryParse(text, out _))
+        if (name == "interval" && int.TryParse(text, CultureInfo.InvariantCulture, out _))
             text += $" {_reader.TakeAny("year", "month", "day", "hour", "minute", "second") ?? "second"}";
 
         ThrowIfIntervalField(type);

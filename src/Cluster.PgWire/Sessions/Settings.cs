@@ -128,6 +128,7 @@ internal sealed partial class Settings
     private sealed record Setting(string Name, string Default, string? Pattern = null, bool IsReported = false, string? Advice = null)
     {
         public bool Accepts(string value) =>
-            value.Length <= MaxValueLength && Regex.IsMatch(value, $@"^({Pattern ?? Regex.Escape(Default)})\z", RegexOptions.IgnoreCase);
+            value.Length <= MaxValueLength
+            && Regex.IsMatch(value, $@"(?i)^({Pattern ?? Regex.Escape(Default)})\z", RegexOptions.CultureInvariant);
     }
 }

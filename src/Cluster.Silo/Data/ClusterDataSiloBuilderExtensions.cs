@@ -52,6 +52,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<IBuildUsers, JobBuilds>();
         services.AddHostedService<BuildSweeper>();
         services.AddHostedService<JobWatch>();
+        services.AddHostedService<MissingCultures>();
         return builder.AddGrainService<PartitionHost>();
     }
 }

@@ -129,7 +129,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWait
 
         try
         {
-            var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route));
+            var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route, null));
             var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)]).WaitAsync(CollectTimeout, time);
             return entries.Where((_, i) => answers[i]);
         }

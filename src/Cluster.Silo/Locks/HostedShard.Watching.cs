@@ -36,7 +36,7 @@ internal sealed partial class HostedShard
             foreach (var (watcher, until) in watch.Watchers)
             {
                 if (until > _host.Now)
-                    _host.Grains.GetGrain<ILockClient>(GrainId.Parse(watcher)).HolderChangedAsync(key).Ignore();
+                    _host.Grains.GetGrain<ILockClient>(GrainId.Parse(watcher, null)).HolderChangedAsync(key).Ignore();
                 else
                     watch.Watchers.Remove(watcher);
             }

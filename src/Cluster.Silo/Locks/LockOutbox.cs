@@ -34,6 +34,6 @@ internal sealed class LockOutbox(string? caller = null)
         if (_others is null)
             return;
         foreach (var (route, replies) in _others)
-            grains.GetGrain<ILockClient>(GrainId.Parse(route)).ReceiveAsync([.. replies]).Ignore();
+            grains.GetGrain<ILockClient>(GrainId.Parse(route, null)).ReceiveAsync([.. replies]).Ignore();
     }
 }

@@ -51,7 +51,7 @@ internal sealed class SqliteReminderTable(SqliteClusterDatabase database, IOptio
 
     private static ReminderEntry Read(SqliteDataReader row) => new()
     {
-        GrainId = GrainId.Parse(row.GetString(0)),
+        GrainId = GrainId.Parse(row.GetString(0), null),
         ReminderName = row.GetString(1),
         StartAt = new DateTime(row.GetInt64(2), DateTimeKind.Utc),
         Period = new TimeSpan(row.GetInt64(3)),

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 
+#pragma warning disable CS0436 // InvariantInterpolation.cs hides the platform's handler on purpose.
+
 namespace Cluster.Simulation.Engine;
 
 /// <summary>An interpolated string that is formatted only when tracing is on, so that ordinary runs avoid the cost.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Formats;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Pipelines;
@@ -154,7 +155,11 @@ internal sealed class HostedJob : IDisposable
         try
         {
             // Fetched once for all tasks, and again after the storage has failed.
-            await (_build = _build is { IsFaulted: false } ? _build : Services.Uploads.FetchAsync(Plan.Spec.Assembly));
+            var build = await (_build = _build is { IsFaulted: false } ? _build : Services.Uploads.FetchAsync(Plan.Spec.Assembly));
+            var isForeignCode = Plan.Spec.Assembly is not null && build?.IsOwn != true;
+            if (isForeignCode && MissingCultures.Warning is { } warning)
+                task.Warnings = new[] { warning };
+
             task.Stopping.Token.ThrowIfCancellationRequested();
             await (task.Attempt.Task.Stage switch
             {

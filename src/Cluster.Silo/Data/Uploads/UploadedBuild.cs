@@ -10,6 +10,9 @@ namespace Cluster.Silo.Data.Uploads;
 /// <param name="contents">Its assemblies by name; null if the silo's program consists of this very build.</param>
 internal sealed class UploadedBuild(string main, IReadOnlyDictionary<string, byte[]>? contents)
 {
+    /// <summary>Whether the silo's program consists of this very build.</summary>
+    public bool IsOwn => contents is null;
+
     /// <summary>
     /// This build with some of the silo's assemblies in place of its own copies, and likewise for the loaded assemblies that those
     /// reference. Their types are then the same on both sides, as a grain's interface and arguments must be.

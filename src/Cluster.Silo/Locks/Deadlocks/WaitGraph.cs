@@ -126,7 +126,8 @@ internal sealed class WaitGraph
         var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.BlockedFlows.Select(flow => (flow, wait)))
             .ToLookup(pair => pair.flow, pair => pair.wait);
         var walked = new List<Step>();
-        var wait = waits.SelectMany(ofFlow => ofFlow).MinBy(first => (first.Resource.Name, first.Place))!;
+        var wait = waits.SelectMany(ofFlow => ofFlow).OrderBy(first => first.Resource.Name, StringComparer.Ordinal)
+            .ThenBy(first => first.Place).First();
         while (true)
         {
             var blocker = QueueOf(wait).WaitsFor(wait);

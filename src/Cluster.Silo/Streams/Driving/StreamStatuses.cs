@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -31,7 +32,8 @@ internal static class StreamStatuses
             },
             Problem = plan.Sql is null ? problem : HeldException.InSql(problem, plan.Name),
             HeldAt = (driver?.Held ?? record.Held)?.Letter,
-            Warnings = Losses(record.Counts).Concat(silence).Append(plan.Warning).OfType<string>().ToArray(),
+            Warnings = Losses(record.Counts).Concat(silence).Append(plan.Warning)
+                .Append(plan.Assembly is null ? null : MissingCultures.Warning).OfType<string>().ToArray(),
             LateByIdleness = record.Counts.LateByIdleness,
             Filtered = record.Counts.Filtered,
             SetAside = record.Counts.SetAside,

@@ -34,7 +34,8 @@ internal sealed class NamedColumns
     public static NamedColumns? Of(SqlField[] columns, string query)
     {
         var named = Array.FindAll(columns, column => Regex.IsMatch(
-            query, $@"(?<!\w){Regex.Escape(SqlText.Identifier(column.Name)[1..^1])}(?!\w)", RegexOptions.IgnoreCase));
+            query, $@"(?<!\w){Regex.Escape(SqlText.Identifier(column.Name)[1..^1])}(?!\w)",
+            RegexOptions.IgnoreCase | RegexOptions.CultureInvariant));
         var areFlat = Array.TrueForAll(named, column => new SqlType(column.Type) is { Text: not "JSON", Children: [] });
         return areFlat && named.Length <= MaxColumns ? new(columns, named) : null;
     }

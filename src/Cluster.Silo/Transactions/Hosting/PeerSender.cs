@@ -83,7 +83,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
             return peer;
         if (_peers.Count >= MaxPeers)
             _peers.Clear();
-        return _peers.GetOrAdd(route, new Peer(_grains.GetGrain<ITransactionPeer>(GrainId.Parse(route)), _links));
+        return _peers.GetOrAdd(route, new Peer(_grains.GetGrain<ITransactionPeer>(GrainId.Parse(route, null)), _links));
     }
 
     private sealed class Peer(ITransactionPeer observer, Links links)

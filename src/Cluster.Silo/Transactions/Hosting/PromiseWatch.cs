@@ -121,7 +121,10 @@ internal sealed class PromiseWatch : SiloLoop
         var living = _membership.CurrentSnapshot.Members.Values.Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.None))
             .Select(member => RecordOwners.Of(member.SiloAddress)).ToHashSet();
         foreach (var register in TakeDue(living, _homes.All()))
-            _grains.GetGrain(GrainId.Parse(ParticipantOf(register))).AsReference<ITransactionParticipantExtension>().WakeAsync().Ignore();
+        {
+            var participant = _grains.GetGrain(GrainId.Parse(ParticipantOf(register), null));
+            participant.AsReference<ITransactionParticipantExtension>().WakeAsync().Ignore();
+        }
     }
 
     /// <summary>The records whose participants are to be woken now.</summary>

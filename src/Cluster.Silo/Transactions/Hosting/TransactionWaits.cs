@@ -44,7 +44,9 @@ internal sealed class TransactionWaits(
         {
             var ids = ofClient.Select(attempt => attempt.Id).ToArray();
             var answers = await AskAsync(
-                grains.GetGrain<ITransactionPeer>(GrainId.Parse(ofClient.Key.Route)).AreRunningAsync(ids), ofClient.Key.Client, timeout);
+                grains.GetGrain<ITransactionPeer>(GrainId.Parse(ofClient.Key.Route, null)).AreRunningAsync(ids),
+                ofClient.Key.Client,
+                timeout);
             return answers is null ? [] : ids.Where((_, i) => answers[i]);
         }));
         return running.SelectMany(ids => ids).ToHashSet();

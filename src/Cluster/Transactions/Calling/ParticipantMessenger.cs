@@ -107,7 +107,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         HostWork.Queue(
             (Grains: _grains, Route: route, Call: call),
             static sending =>
-                sending.Grains.GetGrain(GrainId.Parse(sending.Call.Participant)).AsReference<ITransactionParticipantExtension>()
+                sending.Grains.GetGrain(GrainId.Parse(sending.Call.Participant, null)).AsReference<ITransactionParticipantExtension>()
                 .DeliverAsync(sending.Route, [sending.Call]).Ignore());
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
@@ -74,7 +75,8 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
                 json.WriteNumberValue(days);
             }
             // A double has lost the last digits of a long integer.
-            else if (cells.Value[place].Text(row) is var text && (!isNumber || long.TryParse(text, out _)))
+            else if (cells.Value[place].Text(row) is var text
+                && (!isNumber || long.TryParse(text, CultureInfo.InvariantCulture, out _)))
             {
                 json.WriteStringValue(text);
             }

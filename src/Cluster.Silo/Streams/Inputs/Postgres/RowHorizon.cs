@@ -44,7 +44,7 @@ internal sealed class RowHorizon(string table, TimeProvider time)
             .Where(writer => _next?.Writers.Contains(writer.Key) ?? time.GetElapsedTime(writer.Value.Since) >= LongWrite).ToList();
         if (open.Count > 0)
         {
-            var names = string.Join(", ", open.Select(writer => writer.Value.Name).Distinct().Order());
+            var names = string.Join(", ", open.Select(writer => writer.Value.Name).Distinct().Order(StringComparer.Ordinal));
             return $"New rows of {table} wait for a transaction that writes to it ({names}). Commit it or end it.";
         }
 

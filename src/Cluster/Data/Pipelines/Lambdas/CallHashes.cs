@@ -142,7 +142,8 @@ internal sealed class CallHashes
             IEnumerable items when layout.IsPlatform => OfItems(items, selector),
 
             // The fields of a Regex or a CultureInfo hold caches, which differ between silos.
-            _ when layout.IsPlatform && (type.IsPrimitive || !(type.IsValueType || type.IsGenericType)) => OfText(value.ToString()),
+            _ when layout.IsPlatform && (type.IsPrimitive || !(type.IsValueType || type.IsGenericType)) =>
+                OfText(Convert.ToString(value, CultureInfo.InvariantCulture)),
             _ => OfFields(type.Name[0] == '<' ? 1 : OfText(type.Name), value, layout.Fields, selector, onlyUsed: false),
         };
         _open.Remove(value);
