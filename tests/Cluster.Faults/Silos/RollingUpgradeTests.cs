@@ -23,6 +23,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData("CLUSTER_THIRD_RELEASE", false)]
     [InlineData("CLUSTER_THIRD_RELEASE", true)]
     [InlineData("CLUSTER_THIRD_RELEASE", false, 5)]
+    [InlineData("CLUSTER_FOURTH_RELEASE", false)]
+    [InlineData("CLUSTER_FOURTH_RELEASE", true)]
     public async Task SilosOfARelease_ReplacedAndKilledUnderLoad_WorkBesideNewOnes(string variable, bool isLastFirst, int silos = 3)
     {
         var release = Environment.GetEnvironmentVariable(variable);
@@ -30,7 +32,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
         string[] names = [.. Enumerable.Range(1, silos).Select(number => $"silo-{number}")];
         string[] order = isLastFirst ? [.. Enumerable.Reverse(names)] : names;
-        await using var cluster = variable == "CLUSTER_THIRD_RELEASE" ? await NodeCluster.ShippedAsync() : NodeCluster.Embedded();
+        var isRecent = variable is "CLUSTER_THIRD_RELEASE" or "CLUSTER_FOURTH_RELEASE";
+        await using var cluster = isRecent ? await NodeCluster.ShippedAsync() : NodeCluster.Embedded();
         await cluster.Running(old).StartAsync(names[0]);
         await Task.WhenAll(names[1..].Select(cluster.StartAsync));
         await SettleAsync();
@@ -47,7 +50,8 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
 
         await ReplaceAsync(order[0]);
         var shared = new LockLeaseRequest("leased") { Mode = LockMode.Shared, Duration = TimeSpan.FromHours(1), Timeout = MaxWait };
-        await Assert.ThrowsAsync<LockRefusedException>(() => client.Locks.TryAcquireLeaseAsync(shared, Token));
+        if (variable != "CLUSTER_FOURTH_RELEASE")
+            await Assert.ThrowsAsync<LockRefusedException>(() => client.Locks.TryAcquireLeaseAsync(shared, Token));
         await KillAsync(order[2], old);
         await KillAsync(order[0], NodeProcess.NodeAssembly());
         foreach (var name in order[1..])
@@ -70,7 +74,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             await cluster.Running(NodeProcess.NodeAssembly()).StartAsync(name);
             await SettleAsync();
             await WorkAsync($"the upgrade of {name}");
-            if (variable != "CLUSTER_THIRD_RELEASE")
+            if (!isRecent)
                 return;
 
             await Task.WhenAll(Enumerable.Range(0, 12).Select(number => $"{name}/{number}").Select(async leased =>

@@ -13,7 +13,6 @@ public sealed class ReleasedProgramTests
 {
     private static readonly string Program = NodeAssembly.Of("tests", "Cluster.Released");
     private static readonly string SecondProgram = NodeAssembly.Of("tests", "Cluster.Released2");
-    private static readonly string ThirdProgram = NodeAssembly.Of("tests", "Cluster.Released3");
 
     /// <summary>Makes the silos load the program's sagas.</summary>
     private static readonly Dictionary<string, string> Settings = new()
@@ -112,19 +111,23 @@ public sealed class ReleasedProgramTests
     }
 
     /// <summary>The folder has a table, a SQL stream, keyed state in uploaded code, a model and a waiting saga.</summary>
-    [Fact]
-    public async Task DataFolder_WrittenByTheThirdRelease_HasEverything_AndItsWorkContinues()
+    [Theory]
+    [InlineData("format3.tar.gz", "Cluster.Released3")]
+    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4")]
+    public async Task DataFolder_OfTheThirdFormat_HasEverything_AndItsWorkContinues(string data, string program)
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack("format3.tar.gz"));
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack(data));
 
-        await RunAsync(silos, "check", ThirdProgram);
+        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
     }
 
-    [LongFact]
-    public async Task Backup_WrittenByTheThirdRelease_RestoresIntoAFreshClusterWithItsStore()
+    [LongTheory]
+    [InlineData("format3.tar.gz", "Cluster.Released3")]
+    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4")]
+    public async Task Backup_WrittenByARelease_RestoresIntoAFreshClusterWithItsStore(string data, string program)
     {
         using var old = new TemporaryFolder();
-        Unpack("format3.tar.gz")(old.Path);
+        Unpack(data)(old.Path);
         await using var silos = await SiloProcesses.StartAsync(
             NodeAssembly.Path, 1, Token, Settings, folder => Directory.Move(old.File("files"), Path.Combine(folder, "files")));
         Assert.Contains("the files of all tables and stores", (await ClusterBackups.VerifyAsync(old.File("shop.backup"), Token)).Omitted);
@@ -135,35 +138,39 @@ public sealed class ReleasedProgramTests
         var backups = (await silos.ConnectAsync(Token)).Backups;
         await Eventually.TrueAsync(async () => (await backups.GetStatusAsync(restore, Token)).Stage == RestoreStage.Done, "it is restored");
 
-        await RunAsync(silos, "check", ThirdProgram);
+        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
     }
 
-    [LongestFact]
-    public async Task Program_WrittenForTheThirdRelease_StoresAndFindsEverything()
+    [LongestTheory]
+    [InlineData("Cluster.Released3")]
+    [InlineData("Cluster.Released4")]
+    public async Task Program_WrittenForALaterRelease_StoresAndFindsEverything(string program)
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token, Settings);
 
-        await RunAsync(silos, "fill", ThirdProgram);
+        await RunAsync(silos, "fill", NodeAssembly.Of("tests", program));
         await silos.RestartAllAsync(Token);
-        await RunAsync(silos, "check", ThirdProgram);
+        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
     }
 
-    [Fact]
-    public async Task SilosAndClients_OfTheThirdRelease_WorkBesideNewOnes()
+    [Theory]
+    [InlineData("CLUSTER_THIRD_RELEASE", "Cluster.Released3")]
+    [InlineData("CLUSTER_FOURTH_RELEASE", "Cluster.Released4")]
+    public async Task SilosAndClients_OfALaterRelease_WorkBesideNewOnes(string variable, string name)
     {
-        var release = Environment.GetEnvironmentVariable("CLUSTER_THIRD_RELEASE");
-        Assert.SkipWhen(release is null, "It needs a build of the third release in CLUSTER_THIRD_RELEASE, as .ci/full makes it.");
-        var program = Path.Combine(release, "tests/Cluster.Released3/bin/Debug/net10.0");
+        var release = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
+        var program = Path.Combine(release, "tests", name, "bin/Debug/net10.0");
         await using var silos = await SiloProcesses.StartAsync(
             Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"),
             1,
             Token,
             new Dictionary<string, string> { ["Cluster__Sagas__Assemblies__0"] = Path.Combine(program, "Trips.dll") });
-        await RunAsync(silos, "fill", Path.Combine(program, "Cluster.Released3.dll"));
+        await RunAsync(silos, "fill", Path.Combine(program, $"{name}.dll"));
 
         await silos.AddAsync(2, Token, NodeAssembly.Path);
 
-        await RunAsync(silos, "check", Path.Combine(program, "Cluster.Released3.dll"));
+        await RunAsync(silos, "check", Path.Combine(program, $"{name}.dll"));
     }
 
     [Fact]
