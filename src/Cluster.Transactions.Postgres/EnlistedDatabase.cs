@@ -10,10 +10,10 @@ namespace Cluster.Transactions.Postgres;
 /// </remarks>
 public sealed class EnlistedDatabase : IAsyncDisposable
 {
-    private readonly PostgresParticipant _participant;
+    private readonly PostgresBranch _branch;
     private bool _isDisposed;
 
-    internal EnlistedDatabase(PostgresParticipant participant) => _participant = participant;
+    internal EnlistedDatabase(PostgresBranch branch) => _branch = branch;
 
     /// <summary>Gets the connection, on which the database transaction has already begun.</summary>
     /// <exception cref="InvalidOperationException">The transaction is committing or has finished.</exception>
@@ -23,7 +23,21 @@ public sealed class EnlistedDatabase : IAsyncDisposable
         get
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            return _participant.Branch.Connection;
+            return _branch.Connection;
+        }
+    }
+
+    /// <summary>
+    /// Gets the database transaction, for code that needs a <c>DbTransaction</c>, such as a step barrier or Dapper. Do not commit, roll
+    /// back or dispose it.
+    /// </summary>
+    /// <inheritdoc cref="Connection" path="/exception"/>
+    public NpgsqlTransaction Transaction
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return _branch.Transaction;
         }
     }
 

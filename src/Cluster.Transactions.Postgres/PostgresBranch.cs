@@ -1,9 +1,11 @@
+using System.Data;
 using Npgsql;
 
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>One database's part in one attempt at a transaction.</summary>
-internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection connection, PreparedName name, TimeProvider time)
+internal sealed class PostgresBranch(
+    Func<NpgsqlConnection> connect, NpgsqlConnection connection, NpgsqlTransaction transaction, PreparedName name, TimeProvider time)
     : IAsyncDisposable
 {
     /// <summary>A transaction-local setting that identifies the transaction on the server.</summary>
@@ -22,33 +24,39 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         Over,
     }
 
-    public NpgsqlConnection Connection => _state == State.Active
-        ? connection
-        : throw new InvalidOperationException($"Transaction {name.Transaction} is committing or has finished: its connection is closed.");
+    public NpgsqlConnection Connection => _state == State.Active ? connection : throw Closed();
 
-    public NpgsqlDataSource Source => source;
+    public NpgsqlTransaction Transaction => _state == State.Active ? transaction : throw Closed();
 
     /// <summary>Whether the branch has committed or rolled back.</summary>
     public bool IsOver => _state == State.Over;
 
     /// <summary>Opens a connection and begins a transaction on it.</summary>
     public static async Task<PostgresBranch> BeginAsync(
-        NpgsqlDataSource source, PreparedName name, PostgresIsolation isolation, TimeProvider time, CancellationToken cancellationToken)
+        Func<NpgsqlConnection> connect, PreparedName name, PostgresIsolation isolation, TimeProvider time,
+        CancellationToken cancellationToken)
     {
-        var connection = await source.OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
+        var connection = connect();
         try
         {
+            if (new NpgsqlConnectionStringBuilder(connection.ConnectionString).Multiplexing)
+            {
+                throw new ArgumentException(
+                    "A data source with Multiplexing=true can't take part in transactions: it may run each command on another connection. "
+                    + "Set Multiplexing=false in its connection string, or use another data source here.");
+            }
+
+            await PreparedTransactions.OpenAsync(connection, cancellationToken).ConfigureAwait(false);
             await PreparedTransactions.CheckAsync(connection, cancellationToken).ConfigureAwait(false);
-            await ExecuteAsync(connection, $"BEGIN ISOLATION LEVEL {Sql(isolation)}", cancellationToken).ConfigureAwait(false);
+            var transaction = await connection.BeginTransactionAsync(LevelOf(isolation), cancellationToken).ConfigureAwait(false);
             await ExecuteAsync(connection, $"SET LOCAL {Marker} = '{name}'", cancellationToken).ConfigureAwait(false);
+            return new PostgresBranch(connect, connection, transaction, name, time);
         }
         catch
         {
             await connection.DisposeAsync().ConfigureAwait(false);
             throw;
         }
-
-        return new PostgresBranch(source, connection, name, time);
     }
 
     /// <summary>
@@ -98,7 +106,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         {
             try
             {
-                if (await PreparedTransactions.FinishAsync(source, name, isCommitted, cancellationToken).ConfigureAwait(false))
+                if (await PreparedTransactions.FinishAsync(connect, name, isCommitted, cancellationToken).ConfigureAwait(false))
                     _state = State.Over;
             }
             catch (Exception failure)
@@ -127,6 +135,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
             or PostgresErrorCodes.InFailedSqlTransaction
                 || IsLost(known),
         NpgsqlException => true,
+        { InnerException: { } cause } => IsRetryable(cause), // EF Core wraps the driver's exceptions.
         _ => false,
     };
 
@@ -150,6 +159,9 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         }
     }
 
+    private InvalidOperationException Closed() =>
+        new($"Transaction {name.Transaction} is committing or has finished: its connection is closed.");
+
     /// <summary>Adds an explanation to PostgreSQL's error, since the user never issued PREPARE explicitly.</summary>
     private PostgresException Explained(PostgresException failure) => new(
         $"Transaction {name.Transaction} can't commit: PostgreSQL says \"{failure.MessageText}\". Nothing was changed. "
@@ -168,11 +180,11 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private static string Sql(PostgresIsolation isolation) => isolation switch
+    private static IsolationLevel LevelOf(PostgresIsolation isolation) => isolation switch
     {
-        PostgresIsolation.ReadCommitted => "READ COMMITTED",
-        PostgresIsolation.RepeatableRead => "REPEATABLE READ",
-        PostgresIsolation.Serializable => "SERIALIZABLE",
+        PostgresIsolation.ReadCommitted => IsolationLevel.ReadCommitted,
+        PostgresIsolation.RepeatableRead => IsolationLevel.RepeatableRead,
+        PostgresIsolation.Serializable => IsolationLevel.Serializable,
         _ => throw new ArgumentOutOfRangeException(nameof(isolation), isolation, "Choose ReadCommitted, RepeatableRead or Serializable."),
     };
 }

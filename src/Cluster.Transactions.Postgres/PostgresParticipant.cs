@@ -4,9 +4,17 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>Adapts a branch to the participant interface.</summary>
-internal sealed class PostgresParticipant(PostgresBranch branch, int number) : IBuiltInParticipant
+internal sealed class PostgresParticipant(object source, PostgresBranch branch, int number, TimeProvider time)
+    : IBuiltInParticipant, IAttemptObserver
 {
+    /// <summary>How long the caller of a committed transaction waits for an unreachable database.</summary>
+    private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TaskCompletionSource _committed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public string Name => $"PostgreSQL {number}";
+
+    public object Source => source;
 
     public PostgresBranch Branch => branch;
 
@@ -31,8 +39,11 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
         }
     }
 
-    public async ValueTask CommitAsync(string transaction, CancellationToken cancellationToken) =>
+    public async ValueTask CommitAsync(string transaction, CancellationToken cancellationToken)
+    {
         await branch.FinishAsync(true, cancellationToken).ConfigureAwait(false);
+        _committed.TrySetResult();
+    }
 
     public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
         await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
@@ -41,4 +52,15 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(true);
 
     public bool IsConflict(Exception failure) => PostgresBranch.IsRetryable(failure);
+
+    public void CodeEnded()
+    {
+    }
+
+    /// <summary>Waits for <c>COMMIT PREPARED</c>, so that the caller's next query sees the rows.</summary>
+    public async Task AttemptEndedAsync(bool isCommitted)
+    {
+        if (isCommitted)
+            await _committed.Task.WaitAsync(CommitTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 }

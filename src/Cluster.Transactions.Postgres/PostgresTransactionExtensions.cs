@@ -21,6 +21,7 @@ public static class PostgresTransactionExtensions
     /// read them <c>FOR SHARE</c> or <c>FOR UPDATE</c>. A serialization failure or deadlock in PostgreSQL causes the transaction to be
     /// retried.
     /// </para>
+    /// <para>The connection does not join an ambient <c>TransactionScope</c>. The scope and the transaction end independently.</para>
     /// </remarks>
     /// <param name="transaction">The transaction. Call this method in the code that began it.</param>
     /// <param name="dataSource">
@@ -45,39 +46,7 @@ public static class PostgresTransactionExtensions
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(dataSource);
-        if (transaction.IsReadOnly)
-        {
-            throw new InvalidOperationException(
-                $"Transaction {transaction.Name} was begun by ReadAsync and can't lock in a database: use RunAsync.");
-        }
-        if (new NpgsqlConnectionStringBuilder(dataSource.ConnectionString).Multiplexing)
-        {
-            throw new ArgumentException(
-                "A data source with Multiplexing=true can't take part in transactions: it may run each command on another connection. "
-                    + "Set Multiplexing=false in its connection string, or use another data source here.",
-                nameof(dataSource));
-        }
-
-        var others = transaction.NonGrain.OfType<PostgresParticipant>();
-        if (others.FirstOrDefault(other => other.Branch.Source == dataSource) is { } known)
-            return new EnlistedDatabase(known);
-
-        var cluster = await transaction.NonGrain.GetIdentityAsync(cancellationToken).ConfigureAwait(false);
-        var number = transaction.NonGrain.NextNumber();
-        var name = new PreparedName(cluster, transaction.Promise, number);
-        var branch = await PostgresBranch.BeginAsync(dataSource, name, isolation, transaction.NonGrain.Time, cancellationToken)
-            .ConfigureAwait(false);
-        var participant = new PostgresParticipant(branch, number);
-        try
-        {
-            transaction.Enlist(participant);
-        }
-        catch
-        {
-            await branch.DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
-
-        return new EnlistedDatabase(participant);
+        return new EnlistedDatabase(PostgresBranches.Find(transaction, dataSource) ?? await PostgresBranches
+            .EnlistAsync(transaction, dataSource, dataSource.CreateConnection, isolation, cancellationToken).ConfigureAwait(false));
     }
 }

@@ -75,7 +75,7 @@ internal sealed class PostgresTransactionRecovery(
 
         if (isCommitted is not { } decided)
             return;
-        if (await PreparedTransactions.FinishAsync(source, name, decided, cancellationToken).ConfigureAwait(false))
+        if (await PreparedTransactions.FinishAsync(source.CreateConnection, name, decided, cancellationToken).ConfigureAwait(false))
             logger.Recovered(name.ToString(), decided ? "committed" : "rolled back");
     }
 

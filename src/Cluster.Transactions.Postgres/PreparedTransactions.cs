@@ -1,3 +1,4 @@
+using System.Transactions;
 using Npgsql;
 
 namespace Cluster.Transactions.Postgres;
@@ -5,6 +6,13 @@ namespace Cluster.Transactions.Postgres;
 /// <summary>Idempotent operations on a database's prepared transactions.</summary>
 internal static class PreparedTransactions
 {
+    /// <summary>Opens a connection outside any ambient transaction, whose work <c>PREPARE TRANSACTION</c> would take along.</summary>
+    public static async Task OpenAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        using var outside = new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
+        await connection.OpenAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Verifies that the server allows prepared transactions.</summary>
     /// <exception cref="ClusterException">The server's max_prepared_transactions is 0.</exception>
     public static async Task CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
@@ -40,9 +48,12 @@ internal static class PreparedTransactions
 
     /// <summary>Commits or rolls back a prepared transaction, if it exists. Returns false if another session is working on it.</summary>
     public static async Task<bool> FinishAsync(
-        NpgsqlDataSource source, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
+        Func<NpgsqlConnection> connect, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
     {
-        using var command = source.CreateCommand($"{(isCommitted ? "COMMIT" : "ROLLBACK")} PREPARED '{name}'");
+        var connection = connect();
+        await using var closing = connection.ConfigureAwait(false);
+        await OpenAsync(connection, cancellationToken).ConfigureAwait(false);
+        using var command = new NpgsqlCommand($"{(isCommitted ? "COMMIT" : "ROLLBACK")} PREPARED '{name}'", connection);
         try
         {
             await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);

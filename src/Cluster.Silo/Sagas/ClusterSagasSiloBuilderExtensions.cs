@@ -34,7 +34,9 @@ public static class ClusterSagasSiloBuilderExtensions
         services.AddSingleton<SagaCatalog>();
         services.TryAddSingleton<OutboxRoutes>();
         services.AddSingleton<SagaServices>();
+        services.AddSingleton<ISagaProgress, SagaProgress>();
         services.AddHostedService<SagaWatch>();
+        builder.AddOutboxHandler<CommittedStart, CommittedStartHandler>();
         foreach (var path in builder.Configuration.GetSection($"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)}")
             .Get<string[]>()
             ?? [])
@@ -47,7 +49,7 @@ public static class ClusterSagasSiloBuilderExtensions
     /// <summary>Registers a saga so that this silo can start and run it. Register the same sagas on every silo of a cluster.</summary>
     /// <typeparam name="TSaga">
     /// A class derived from <see cref="Saga{TState}"/> or <see cref="TryConfirmCancel{TState}"/>. Its constructor may take the silo's
-    /// services.
+    /// services, also scoped ones: each attempt of a step has its own scope.
     /// </typeparam>
     public static ISiloBuilder AddSaga<TSaga>(this ISiloBuilder builder)
         where TSaga : Saga
@@ -66,8 +68,7 @@ public static class ClusterSagasSiloBuilderExtensions
         where THandler : class, IOutboxHandler<TMessage>
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.Services.TryAddSingleton<THandler>();
-        builder.Services.AddSingleton(OutboxRoute.To<TMessage, THandler>());
+        OutboxRoute.Add<TMessage, THandler>(builder.Services);
         return builder;
     }
 

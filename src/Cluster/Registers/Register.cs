@@ -38,6 +38,8 @@ public sealed class Register<T>
 
     internal byte[] Bytes(T value) => _registers.Bytes(value);
 
+    internal ClusterRegisters Registers => _registers;
+
     /// <summary>Reads the value.</summary>
     /// <param name="level">The consistency level. Defaults to <see cref="ConsistencyLevel.Strong"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

@@ -1,5 +1,9 @@
+using Cluster.Client;
 using Cluster.Registers;
 using Cluster.Registers.Typing;
+using Cluster.Transactions;
+using Cluster.Transactions.Protocol;
+using Cluster.Transactions.Running;
 using Orleans.Serialization;
 
 namespace Cluster.Sagas;
@@ -30,6 +34,10 @@ public sealed partial class ClusterSagas
     /// saga with this ID already exists, the call starts nothing, ignores the state, and returns a handle whose
     /// <see cref="SagaHandle.IsNew"/> is false.
     /// </summary>
+    /// <remarks>
+    /// In the code of a transaction, the saga starts if and only if the transaction commits. Its state then counts toward the transaction's
+    /// messages, and the handle can be used once <c>RunAsync</c> has returned.
+    /// </remarks>
     /// <param name="kind">The name of the saga class. See <see cref="Saga.Name"/>.</param>
     /// <param name="sagaId">
     /// The ID of the saga: 1 to 128 letters, digits, <c>-</c>, <c>_</c>, <c>.</c>, <c>:</c> or <c>@</c>. The IDs of ended sagas are kept
@@ -40,6 +48,7 @@ public sealed partial class ClusterSagas
     /// <exception cref="ArgumentException">
     /// No silo has this kind of saga, the ID belongs to a saga of another kind, or the state has the wrong type or is too large.
     /// </exception>
+    /// <exception cref="InvalidOperationException">The current transaction is read-only, or was begun by this grain's caller.</exception>
     public Task<SagaHandle> StartAsync<TState>(string kind, string sagaId, TState state, CancellationToken cancellationToken = default)
         where TState : class
     {
@@ -127,7 +136,27 @@ public sealed partial class ClusterSagas
     {
         ArgumentException.ThrowIfNullOrEmpty(start.Kind);
         SagaNames.CheckedId(sagaId);
-        var isNew = await _grains.GetGrain<ISagaGrain>(sagaId).StartAsync(start, cancellationToken).ConfigureAwait(false);
+        var saga = _grains.GetGrain<ISagaGrain>(sagaId);
+        if (TransactionScope.FindActive() is not { } scope)
+            return new SagaHandle(this, _grains, sagaId, await saga.StartAsync(start, cancellationToken).ConfigureAwait(false));
+
+        // A start that can never succeed must fail now, while the transaction can still abort.
+        var checking = saga.CheckStartAsync(start, cancellationToken);
+        try
+        {
+            await SagaHandle.OnUpgradedSiloAsync(checking, "start a saga in a transaction").ConfigureAwait(false);
+        }
+        catch (Exception failure) when (FailoverFilter.IsTransport(failure) || failure is TimeoutException or OutcomeUnknownException)
+        {
+            // The check has no effect, so the transaction is retried as after any lost call.
+            scope.Doom(AbortCause.SessionLost);
+            throw;
+        }
+
+        var isNew = await checking.ConfigureAwait(false);
+        var transaction = new ClusterTransaction(scope, cancellationToken);
+        transaction.Send(new CommittedStart(sagaId, start), $"saga/{sagaId}/{start.Request}");
+        transaction.NonGrain.Observe(new StartAfterCommit(saga, start));
         return new SagaHandle(this, _grains, sagaId, isNew);
     }
 

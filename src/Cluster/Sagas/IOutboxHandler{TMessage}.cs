@@ -5,7 +5,8 @@ namespace Cluster.Sagas;
 /// </summary>
 /// <remarks>
 /// A message is delivered at least once, and is redelivered until the handler returns without an exception. It takes effect exactly once if
-/// the receiver detects duplicates by the key. See <see cref="StepLedger"/> and <see cref="StepBarrier"/>.
+/// the receiver detects duplicates by the key. See <see cref="StepLedger"/> and <see cref="StepBarrier"/>. Each delivery has its own
+/// service scope. A handler that takes a scoped or transient service is created in that scope; any other handler is a singleton.
 /// </remarks>
 /// <typeparam name="TMessage">The type of the messages.</typeparam>
 public interface IOutboxHandler<in TMessage>

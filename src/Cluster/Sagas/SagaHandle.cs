@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cluster.Registers;
 using Cluster.Registers.Typing;
+using Cluster.Transactions.Running;
 
 namespace Cluster.Sagas;
 
@@ -164,6 +165,7 @@ public sealed class SagaHandle
         ArgumentNullException.ThrowIfNull(payload);
         if (!SagaNames.IsStep(name))
             throw new ArgumentException("The name of a signal must have 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+        ThrowIfInTransaction();
         var signal = new SagaSignal(name, SagaPayload.Compact(payload), ActorName(by), default) { BaseTypes = baseTypes };
         return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
     }
@@ -174,7 +176,7 @@ public sealed class SagaHandle
         return actor.Length <= 100 ? actor : actor[..100];
     }
 
-    private static async Task OnUpgradedSiloAsync(Task call, string ability)
+    internal static async Task OnUpgradedSiloAsync(Task call, string ability)
     {
         try
         {
@@ -195,13 +197,25 @@ public sealed class SagaHandle
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         if (reason.Length > 500)
             throw new ArgumentException($"A reason may have at most 500 characters; this one has {reason.Length}.", nameof(reason));
+        ThrowIfInTransaction();
         return new SagaOrder(action, step, ActorName(by), reason);
+    }
+
+    private static void ThrowIfInTransaction()
+    {
+        if (TransactionScope.FindActive() is { } scope)
+        {
+            throw new InvalidOperationException(
+                $"A signal or an order to a saga can't be undone if transaction {scope.Context.Id.Name} aborts. Give it after RunAsync, "
+                + "or send a message with tx.Send and give it in the message's handler.");
+        }
     }
 
     private async Task<SagaStatus> GetStatusAsync(string? known, CancellationToken cancellationToken) =>
         await Grain.GetStatusAsync(known, known is null ? TimeSpan.Zero : PollInterval, cancellationToken).ConfigureAwait(false)
             ?? throw Unknown();
 
-    private SagaNotFoundException Unknown() =>
-        new($"The cluster has no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
+    private SagaNotFoundException Unknown() => new(TransactionScope.Current is { IsOpen: true }
+        ? $"The cluster has no saga {Id}. A saga that a transaction starts exists only after the commit."
+        : $"The cluster has no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
 }

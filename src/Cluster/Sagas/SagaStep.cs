@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Sagas;
@@ -5,10 +6,10 @@ namespace Cluster.Sagas;
 /// <summary>The context of one attempt of a step, a confirmation or a compensation.</summary>
 public abstract class SagaStep
 {
-    private readonly IServiceProvider _services;
+    private readonly ConcurrentBag<string> _applied = [];
 
     private protected SagaStep(SagaStepIdentity identity, int attempt, IServiceProvider services) =>
-        (Identity, Attempt, _services) = (identity, attempt, services);
+        (Identity, Attempt, Services, Cluster) = (identity, attempt, services, services.GetRequiredService<ClusterClient>());
 
     /// <summary>Gets the ID of the saga.</summary>
     public string SagaId => Identity.SagaId;
@@ -35,13 +36,28 @@ public abstract class SagaStep
     public int Attempt { get; }
 
     /// <summary>Gets the cluster client, for access to grains, registers, locks and transactions.</summary>
-    public ClusterClient Cluster => _services.GetRequiredService<ClusterClient>();
+    public ClusterClient Cluster { get; }
 
-    /// <summary>Gets the silo's service provider.</summary>
-    public IServiceProvider Services => _services;
+    /// <summary>Gets the services of this attempt's scope, which is disposed when the step's code returns.</summary>
+    public IServiceProvider Services { get; }
 
     internal SagaStepIdentity Identity { get; }
 
     /// <summary>Whether this attempt applied an effect, or found it already applied. A refusal then still needs compensation.</summary>
     internal bool HasTakenEffect { get; set; }
+
+    internal SagaStepRefusedException TooLate() =>
+        new($"'{Name}' was refused or compensated, or its saga ended, before this attempt arrived.", isClosed: true);
+
+    internal void RecordApplied(string participant) => _applied.Add(participant);
+
+    /// <summary>Refuses a second change at one participant, which its barrier would take for a duplicate of the first.</summary>
+    internal void ThrowIfApplied(string participant)
+    {
+        if (_applied.Contains(participant))
+        {
+            throw new InvalidOperationException(
+                $"{participant} was already changed by '{Name}', and its barrier would skip a second change. Use one ApplyAsync for both.");
+        }
+    }
 }

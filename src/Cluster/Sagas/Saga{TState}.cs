@@ -21,15 +21,16 @@ namespace Cluster.Sagas;
 /// before it ends.</para>
 /// <para>Each step and compensation runs at least once. It takes effect exactly once if it is safe to repeat with the same
 /// <see cref="SagaStep.Key"/>. See <see cref="StepLedger"/>, <see cref="StepBarrier"/> and <see cref="StepRegisters"/>.</para>
-/// <para>One instance serves all sagas of its kind on a silo, concurrently. The silo creates it through dependency injection. Keep only the
-/// constructor's arguments in its fields.</para>
+/// <para>Each attempt has its own service scope. If the constructor takes a scoped or transient service, such as a <c>DbContext</c>, each
+/// attempt also gets a new instance. Otherwise one instance serves all sagas of its kind on a silo, concurrently. Keep only the
+/// constructor's arguments in fields.</para>
 /// <para>Source: Garcia-Molina and Salem, "Sagas", SIGMOD 1987.</para>
 /// </remarks>
 /// <typeparam name="TState">The type of the state: a class or record that Orleans can serialize, to at most 32 KiB.</typeparam>
 public abstract class Saga<TState> : Saga
     where TState : class
 {
-    /// <summary>Defines the steps. Called once, when the silo starts.</summary>
+    /// <summary>Defines the steps. Called once for each instance, and must always define the same steps.</summary>
     protected abstract void Define(SagaBuilder<TState> saga);
 
     internal override SagaDefinition Build()

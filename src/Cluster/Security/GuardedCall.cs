@@ -93,6 +93,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<ISqlStatementGrain>(nameof(ISqlStatementGrain.DeleteExportAsync))] = new("run queries", Developers, "sql"),
             [Of<ISqlStatementGrain>(nameof(ISqlStatementGrain.ListTablesAsync))] = new("list tables", Both, "sql"),
             [Of<ISagaGrain>(nameof(ISagaGrain.StartAsync))] = new("start sagas", Developers, "sagas"),
+            [Of<ISagaGrain>(nameof(ISagaGrain.CheckStartAsync))] = new("start sagas", Developers, "sagas"),
             [Of<ISagaGrain>(nameof(ISagaGrain.InterveneAsync))] = new("repair sagas", Operators),
             [Of<ISagaGrain>(nameof(ISagaGrain.SignalAsync))] = new("signal sagas", Both, "sagas"),
             [Of<ISagaGrain>(nameof(ISagaGrain.TerminateAsync))] = new("terminate sagas", Operators),

@@ -55,8 +55,8 @@ public sealed class ClusterTransaction
     internal RegisterPromise Promise => _scope.Context.Id.ToPromise();
 
     internal NonGrainParticipants NonGrain => _scope.NonGrain ?? throw new InvalidOperationException(
-        $"Registers, databases, locks and participants of your own take part where the transaction was begun, not in a grain that was "
-        + $"called in it (transaction {Name}).");
+        $"Registers, databases, locks, messages, sagas and participants of your own take part where the transaction was begun, not in a "
+        + $"grain that was called in it (transaction {Name}).");
 
     /// <summary>
     /// Reads a register in the transaction. Returns the value that the transaction has already read or written, or else the result of a

@@ -49,7 +49,7 @@ public sealed partial class ClusterTransactions
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var chosen = (options ?? TransactionOptions.Default).Checked();
-        if (TransactionScope.Current is { IsOpen: true })
+        if (TransactionScope.FindActive() is not null)
         {
             throw new InvalidOperationException(
                 "A declared transaction is a transaction of its own and can't be part of another: "

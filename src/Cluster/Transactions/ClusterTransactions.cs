@@ -125,7 +125,7 @@ public sealed partial class ClusterTransactions
     private async Task<TResult> RunAsync<TResult>(
         Func<ClusterTransaction, Task<TResult>> code, TransactionOptions options, bool isReadOnly, CancellationToken cancellationToken)
     {
-        if (TransactionScope.Current is { IsOpen: true } outer)
+        if (TransactionScope.FindActive() is { } outer)
         {
             return outer.Context.IsReadOnly && !isReadOnly
                 ? throw new InvalidOperationException(

@@ -13,6 +13,7 @@ public sealed class ProjectReferenceTests
         ["Cluster.Analyzers"] = [],
         ["Cluster.Locks.RabbitMq"] = ["Cluster"],
         ["Cluster.Transactions.Postgres"] = ["Cluster"],
+        ["Cluster.EntityFrameworkCore"] = ["Cluster.Transactions.Postgres"],
         ["Cluster.Formats"] = [],
         ["Cluster.Learning.Training"] = ["Cluster.Formats"],
         ["Cluster.Silo"] = ["Cluster", "Cluster.Formats", "Cluster.Learning.Training"],
@@ -61,6 +62,7 @@ public sealed class ProjectReferenceTests
         Assert.All(projects, project => Assert.Empty(References(project)
             .Except(["Cluster", "ServiceDefaults", .. projects.Select(Path.GetFileNameWithoutExtension)])
             .Except(Path.GetFileName(project) == "Images.csproj" ? ["Cluster.Learning.Media"] : [])
+            .Except(Path.GetFileName(project) == "Orders.csproj" ? ["Cluster.Silo", "Cluster.EntityFrameworkCore"] : [])
             .Except(Path.GetFileName(project) == "Bank.csproj" ? ["Cluster.Silo"] : [])));
     }
 

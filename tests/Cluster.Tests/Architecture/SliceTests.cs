@@ -20,7 +20,7 @@ public sealed class SliceTests
     private static readonly (string From, string To)[] DeclaredEdges =
     [
         ("Transactions", "Registers"), ("Transactions", "Locks"), ("Locks", "Transactions"), ("Locks", "Registers"), ("Sagas", "Registers"),
-        ("Transactions", "Sagas"),
+        ("Transactions", "Sagas"), ("Sagas", "Transactions"), // They share outbox handlers, and a transaction can start a saga.
         ("Streams", "Data"), // Streams reuse the operators of file pipelines.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Stream sources and sinks.
         ("Streams", "Learning"), ("Data", "Learning"), // Predict calls published models.

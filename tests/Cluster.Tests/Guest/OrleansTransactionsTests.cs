@@ -51,6 +51,23 @@ public sealed class OrleansTransactionsTests : IAsyncLifetime
         Assert.Contains("began inside", Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
+    [LongFact]
+    public async Task MethodThatMustJoinTheirs_InsideOurs_FailsAtOnce_AndNamesTheAttribute()
+    {
+        var attempts = 0;
+
+        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => _cluster.Client.Transactions.RunAsync(
+            tx =>
+            {
+                attempts = tx.Attempt;
+                return Stock("joining").JoinAsync();
+            },
+            cancellationToken: Token));
+
+        Assert.Equal(1, attempts);
+        Assert.Contains("IStock.JoinAsync has [Transaction(TransactionOption.Join)]", refusal.Message, StringComparison.Ordinal);
+    }
+
     private IStock Stock(string name) => _cluster.Client.Grains.GetGrain<IStock>(name);
 }
 
@@ -70,6 +87,9 @@ public interface IStock : IGrainWithStringKey
 
     [Transaction(TransactionOption.Suppress)]
     Task SuppressAsync();
+
+    [Transaction(TransactionOption.Join)]
+    Task JoinAsync();
 }
 
 [GenerateSerializer]
@@ -98,4 +118,6 @@ public sealed class StockGrain([TransactionalState("level", "Default")] ITransac
     public Task<int> ReadAsync() => level.PerformRead(now => now.Count);
 
     public Task SuppressAsync() => Task.CompletedTask;
+
+    public Task JoinAsync() => Task.CompletedTask;
 }

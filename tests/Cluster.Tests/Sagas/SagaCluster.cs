@@ -24,7 +24,8 @@ public sealed class SagaCluster : IAsyncLifetime
 
     public static ISiloBuilder Configure(ISiloBuilder silo) => silo
         .AddSaga<ScriptedSaga>().AddSaga<ScriptedSagaTwo>().AddSaga<ScriptedTransfer>().AddSaga<ForgottenSaga>().AddSaga<TwoRegistersSaga>()
-        .AddSaga<BasketSaga>().AddSaga<WaitingSaga>().AddSaga<ParentSaga>().AddOutboxHandler<Letter, LetterBox>();
+        .AddSaga<BasketSaga>().AddSaga<WaitingSaga>().AddSaga<ParentSaga>().AddSaga<SeatSaga>().AddSaga<LateSeatSaga>().AddSaga<GuestSaga>()
+        .AddOutboxHandler<Letter, LetterBox>();
 
     public async ValueTask InitializeAsync()
     {

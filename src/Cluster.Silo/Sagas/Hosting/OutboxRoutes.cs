@@ -27,13 +27,13 @@ internal sealed class OutboxRoutes
     }
 
     /// <exception cref="ClusterException">The message's type has no handler.</exception>
-    public Task DeliverAsync(byte[] content, string key, CancellationToken cancellationToken)
+    public async Task DeliverAsync(byte[] content, string key, CancellationToken cancellationToken)
     {
         var message = TypedValue.Read<object>(_serializer, content);
-        return _routes.TryGetValue(message.GetType(), out var route)
-            ? route.HandleAsync(_services, message, key, cancellationToken)
-            : throw new ClusterException(
-                $"No handler accepts messages of type {message.GetType().FullName} at this silo: "
-                + $"register a handler with siloBuilder.AddOutboxHandler<{message.GetType().Name}, ...>().");
+        var route = _routes.GetValueOrDefault(message.GetType()) ?? throw new ClusterException(
+            $"No handler accepts messages of type {message.GetType().FullName} at this silo: "
+            + $"register a handler with siloBuilder.AddOutboxHandler<{message.GetType().Name}, ...>().");
+        await using var scope = new UserScope(_services);
+        await route.HandleAsync(scope, message, key, cancellationToken);
     }
 }

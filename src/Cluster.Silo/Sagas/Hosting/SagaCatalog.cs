@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 
 namespace Cluster.Silo.Sagas.Hosting;
@@ -165,7 +164,7 @@ internal sealed class SagaCatalog
     {
         try
         {
-            return ((Saga)ActivatorUtilities.CreateInstance(services, type)).Build();
+            return new ScopedSaga(type, services).Define();
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException)
         {

@@ -34,7 +34,7 @@ internal sealed partial class SagaGrain
         var mustSucceed = isCompensation || defined.IsPivot || defined.Stage >= _definition.PointOfNoReturn;
         var operation = isCompensation ? SagaOperation.Compensate : defined.Operation;
         var record = driver.Desired;
-        var identity = new SagaStepIdentity(Id, defined.Branch, $"{Id}.{record.Incarnation}/{defined.Branch}", operation);
+        var identity = new SagaStepIdentity(Id, defined.Branch, new StepKey(Id, record.Incarnation, defined.Branch).ToString(), operation);
         using var run = new StepRun(
             new RetryStrategyOptions<AttemptResult>
             {

@@ -77,12 +77,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             await LoadAsync(cancellationToken);
             if (Known is { } known)
             {
-                if (known.Kind != start.Kind)
-                {
-                    throw new ArgumentException(
-                        $"The saga {Id} exists and is a '{known.Kind}'. Choose another ID.", nameof(start));
-                }
-
+                CheckKind(known, start);
                 if (parent is not null && known.Parent != parent)
                     throw new ArgumentException($"The saga {Id} exists and is not a child of {parent.Id}.", nameof(parent));
 
@@ -96,6 +91,20 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             if (await DurableAsync(cancellationToken))
                 continue;
         }
+    }
+
+    public async Task<bool> CheckStartAsync(SagaStart start, CancellationToken cancellationToken)
+    {
+        await LoadAsync(cancellationToken);
+        if (Known is { } known)
+        {
+            CheckKind(known, start);
+            return false;
+        }
+
+        DeactivateIfUnknown();
+        _ = Data(services.Catalog.Latest(start.Kind), start, isChild: false);
+        return true;
     }
 
     public async Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken)
@@ -211,6 +220,12 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     }
 
     private void DeactivateIfUnknown() => this.DeactivateSoon(() => _driver is null && _loaded is null);
+
+    private void CheckKind(SagaRecord known, SagaStart start)
+    {
+        if (known.Kind != start.Kind)
+            throw new ArgumentException($"The saga {Id} exists and is a '{known.Kind}'. Choose another ID.", nameof(start));
+    }
 
     private void Accept(SagaStart start, int? version, SagaParent? parent)
     {

@@ -42,7 +42,19 @@ public static class StepBarrier
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="DbException">The database failed. Roll back the transaction and let the attempt fail.</exception>
     public static async Task<LedgerVerdict> EnterAsync(
-        DbTransaction transaction, string key, SagaOperation operation, CancellationToken cancellationToken = default)
+        DbTransaction transaction, string key, SagaOperation operation, CancellationToken cancellationToken = default) =>
+        await EnterAsync(transaction, key, mark => LedgerRules.Evaluate(mark, operation), cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Closes a step unless it has taken effect, in which case the verdict is <see cref="LedgerVerdict.AlreadyDone"/>.</summary>
+    internal static Task<LedgerVerdict> CloseAsync(DbTransaction transaction, string key, CancellationToken cancellationToken) =>
+        EnterAsync(
+            transaction,
+            key,
+            mark => LedgerRules.Evaluate(mark, mark == LedgerMark.None ? SagaOperation.Compensate : SagaOperation.Run),
+            cancellationToken);
+
+    private static async Task<LedgerVerdict> EnterAsync(
+        DbTransaction transaction, string key, Func<LedgerMark, (LedgerVerdict, LedgerMark)> evaluate, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentException.ThrowIfNullOrEmpty(key);
@@ -55,8 +67,7 @@ public static class StepBarrier
             .ConfigureAwait(false);
         var found = await ExecuteAsync(
             transaction, "SELECT mark FROM cluster_step_barrier WHERE step_key = @key", key, null, cancellationToken).ConfigureAwait(false);
-        var (verdict, mark) = LedgerRules.Evaluate(
-            (LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture), operation);
+        var (verdict, mark) = evaluate((LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture));
         if (verdict is LedgerVerdict.Proceed or LedgerVerdict.NothingToUndo)
         {
             await ExecuteAsync(

@@ -24,6 +24,8 @@ public sealed class StepLedger
     /// <summary>Gets the number of steps in the ledger.</summary>
     public int Count => _entries.Count;
 
+    internal IReadOnlyCollection<string> Keys => _entries.Keys;
+
     /// <summary>
     /// Determines whether a request should take effect, and records it. The entry counts only once it is stored together with the effect.
     /// </summary>
@@ -51,4 +53,8 @@ public sealed class StepLedger
             _entries.Remove(key);
         return old.Count;
     }
+
+    internal bool Contains(string key) => _entries.ContainsKey(key);
+
+    internal void Remove(string key) => _entries.Remove(key);
 }

@@ -11,6 +11,11 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken);
 
+    /// <summary>Makes the checks of <see cref="StartAsync"/> but stores nothing. Returns whether the saga would be new.</summary>
+    /// <inheritdoc cref="StartAsync" path="/exception"/>
+    [Alias("CheckStart"), Idempotent]
+    Task<bool> CheckStartAsync(SagaStart start, CancellationToken cancellationToken);
+
     /// <summary>
     /// Returns the saga's status, or null if the saga does not exist. If <paramref name="known"/> is the current revision, first waits up
     /// to <paramref name="wait"/> for a change.

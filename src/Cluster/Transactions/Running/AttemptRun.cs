@@ -11,15 +11,16 @@ internal sealed class AttemptRun<TResult>(
         var attempt = runner.Begin(context);
         using var cancelling = cancellationToken.Register(() => attempt.Abort(AbortCause.Requested));
         using var over = new CancellationTokenSource();
-        var running = RunCodeAsync(attempt.Scope, over.Token);
+        var running = RunCodeAsync(attempt, over.Token);
         if (!running.IsCompleted)
             await Task.WhenAny(running, attempt.Outcome).ConfigureAwait(true);
         if (!running.IsCompleted)
         {
             // The attempt timed out or was canceled. Its code keeps running, but can no longer commit anything.
-            _ = running.ContinueWith(
-                static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            var ending = EndLateAsync(attempt, running);
             await over.CancelAsync().ConfigureAwait(true);
+            if (attempt.NonGrain.Observers.Any(observer => observer.BorrowsFromCaller))
+                await ending.ConfigureAwait(true);
             var given = await attempt.Outcome.ConfigureAwait(true);
             cancellationToken.ThrowIfCancellationRequested();
             return new AttemptEnd<TResult>(given.Outcome, given.Cause, default, null);
@@ -41,15 +42,46 @@ internal sealed class AttemptRun<TResult>(
         // failure is meaningful only if the reads are still valid.
         failure = attempt.Commit(await attempt.PrepareNonGrainAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
 
-        var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : CancellationToken.None).ConfigureAwait(true);
-        if (failure is null && outcome.Cause == AbortCause.Requested)
-            cancellationToken.ThrowIfCancellationRequested();
-        return new AttemptEnd<TResult>(outcome.Outcome, outcome.Cause, result, failure);
+        var isCommitted = false;
+        try
+        {
+            var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : default).ConfigureAwait(true);
+            isCommitted = failure is null && outcome.Outcome == TransactionOutcome.Committed;
+            if (failure is null && outcome.Cause == AbortCause.Requested)
+                cancellationToken.ThrowIfCancellationRequested();
+            return new AttemptEnd<TResult>(outcome.Outcome, outcome.Cause, result, failure);
+        }
+        finally
+        {
+            await EndAsync(attempt, isCommitted).ConfigureAwait(true);
+        }
     }
 
-    private async Task<TResult> RunCodeAsync(TransactionScope scope, CancellationToken over)
+    private static async ValueTask EndAsync(TransactionAttempt attempt, bool isCommitted)
     {
-        TransactionScope.Current = scope;
-        return await code(new ClusterTransaction(scope, over)).ConfigureAwait(true);
+        foreach (var observer in attempt.NonGrain.Observers)
+            await observer.AttemptEndedAsync(isCommitted).ConfigureAwait(true);
+    }
+
+    private static async Task EndLateAsync(TransactionAttempt attempt, Task running)
+    {
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await EndAsync(attempt, isCommitted: false).ConfigureAwait(false);
+    }
+
+    private async Task<TResult> RunCodeAsync(TransactionAttempt attempt, CancellationToken over)
+    {
+        var scope = TransactionScope.Current = attempt.Scope;
+        scope.IsCodeRunning = true;
+        try
+        {
+            return await code(new ClusterTransaction(scope, over)).ConfigureAwait(true);
+        }
+        finally
+        {
+            scope.IsCodeRunning = false;
+            foreach (var observer in attempt.NonGrain.Observers)
+                observer.CodeEnded();
+        }
     }
 }

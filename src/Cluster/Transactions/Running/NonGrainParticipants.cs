@@ -16,6 +16,7 @@ internal sealed class NonGrainParticipants(
     private readonly Lock _gate = new();
     private readonly List<ITransactionParticipant> _all = [];
     private readonly HashSet<ITransactionParticipant> _done = [];
+    private IAttemptObserver[] _observers = [];
     private RegisterParticipant? _registers;
     private Task _preparing = Task.CompletedTask;
     private bool _isClosed;
@@ -70,6 +71,14 @@ internal sealed class NonGrainParticipants(
                 return _registers;
             }
         }
+    }
+
+    public IReadOnlyList<IAttemptObserver> Observers => Volatile.Read(ref _observers);
+
+    public void Observe(IAttemptObserver observer)
+    {
+        lock (_gate)
+            _observers = [.. _observers, observer];
     }
 
     /// <summary>Gets the ID of the cluster that stores the decision.</summary>

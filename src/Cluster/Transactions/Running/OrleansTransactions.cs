@@ -15,6 +15,10 @@ internal static class OrleansTransactions
     public static bool Includes(IInvokable request) =>
         request is IOutgoingGrainCallFilter && OptionOf(request) is not (null or "Suppress" or "NotAllowed");
 
+    public static bool MustJoin(IInvokable request) => OptionOf(request) == "Join" && !IsActive;
+
+    public static bool IsOwn(Exception failure) => failure.GetType().Namespace == "Orleans.Transactions";
+
     /// <summary>
     /// Unwraps the response of a <c>[Transaction]</c> method as Orleans would. Orleans does not recognize it inside an
     /// <see cref="EnlistedResponse"/>, so its transaction would miss the callee's writes, and an exception would be lost.

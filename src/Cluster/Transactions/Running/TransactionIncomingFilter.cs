@@ -15,7 +15,9 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
     {
         if (RequestContext.Get(TransactionContext.Key) is TransactionContext transaction)
             return InvokeWithin(transaction, context);
-        return TransactionScope.Current is null && LockOwner.Current is null ? context.Invoke() : InvokeOutside(context);
+        var enumeration = RequestContext.Get(Enumerations.Key) as string;
+        var isClean = TransactionScope.Current is null && LockOwner.Current is null && (enumeration ?? Enumerations.Transaction) is null;
+        return isClean ? context.Invoke() : InvokeOutside(context, enumeration);
     }
 
     private async Task InvokeWithin(TransactionContext transaction, IIncomingGrainCallContext context)
@@ -23,7 +25,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
         // Only the scope carries the transaction from here. Code that outlives the call must not enlist more grains.
         RequestContext.Remove(TransactionContext.Key);
         var scope = new TransactionScope(transaction, isRoot: false, late => _runner.Value.Abandon(transaction.Id, late));
-        TransactionScope.Current = scope;
+        (TransactionScope.Current, Enumerations.Transaction) = (scope, null);
         LockOwner.Leave();
         Response response;
         try
@@ -42,9 +44,10 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
     }
 
     /// <summary>Clears the ambient transaction and lock owner that an unrelated call has inherited.</summary>
-    private static async Task InvokeOutside(IIncomingGrainCallContext context)
+    private static async Task InvokeOutside(IIncomingGrainCallContext context, string? enumeration)
     {
-        TransactionScope.Current = null;
+        RequestContext.Remove(Enumerations.Key);
+        (TransactionScope.Current, Enumerations.Transaction) = (null, enumeration);
         LockOwner.Leave();
         await context.Invoke().ConfigureAwait(true);
     }

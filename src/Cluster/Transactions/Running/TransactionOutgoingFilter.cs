@@ -3,6 +3,7 @@ using System.Runtime.ExceptionServices;
 using Cluster.Transactions.Calling;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
+using Orleans.Serialization;
 
 namespace Cluster.Transactions.Running;
 
@@ -11,10 +12,37 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
 {
     private readonly ConcurrentDictionary<Type, bool> _warnedOf = new();
 
-    public Task Invoke(IOutgoingGrainCallContext context) =>
-        TransactionScope.Current is { } scope && TransactionalCalls.Includes(context.Request)
-            ? InvokeWithin(scope, context)
+    public Task Invoke(IOutgoingGrainCallContext context)
+    {
+        var (scope, enumeration) = (TransactionScope.Current, Enumerations.Transaction);
+        if (scope is null && enumeration is null)
+            return context.Invoke();
+
+        if (TransactionalCalls.Includes(context.Request))
+            return scope is null ? InvokeEnumerated(enumeration!, context) : InvokeWithin(scope, context);
+
+        enumeration ??= scope!.IsActive ? scope.Context.Id.Name : null;
+        return enumeration is not null && Enumerations.Includes(context.Request)
+            ? InvokeEnumerated(enumeration, context)
             : context.Invoke();
+    }
+
+    private static async Task InvokeEnumerated(string transaction, IOutgoingGrainCallContext context)
+    {
+        RequestContext.Set(Enumerations.Key, transaction);
+        await context.Invoke().ConfigureAwait(true);
+    }
+
+    /// <summary>Whether a call may have failed because a silo, a connection or a message was lost, so that a retry may succeed.</summary>
+    private static bool IsLoss(Exception failure) => failure switch
+    {
+        AccessDeniedException => false,
+        OrleansException => !OrleansTransactions.IsOwn(failure),
+
+        // Orleans cannot serialize the exception with which its placement times out.
+        CodecNotFoundException => failure.Message.Contains("Polly.", StringComparison.Ordinal),
+        _ => failure is ClusterException or TimeoutException or OperationCanceledException or ObjectDisposedException or IOException,
+    };
 
     private async Task InvokeWithin(TransactionScope scope, IOutgoingGrainCallContext context)
     {
@@ -43,6 +71,20 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
                     failure);
             }
             ExceptionDispatchInfo.Throw(failure);
+        }
+        catch (Exception failure) when (isLost && !IsLoss(failure))
+        {
+            // A filter, a serializer or the grain's activation threw, and would throw again. The call's writes are unknown.
+            isLost = false;
+            var call = $"{context.InterfaceName}.{context.MethodName}";
+            scope.Refuse($"{call} of {context.TargetId} failed with {failure.GetType().Name}, so its writes are unknown", failure);
+            if (failure is not NotSupportedException || !OrleansTransactions.MustJoin(context.Request))
+                throw;
+
+            throw new NotSupportedException(
+                $"{failure.Message} {call} has [Transaction(TransactionOption.Join)], which needs a transaction of Orleans.Transactions. "
+                    + "Remove the attribute, and give the grain Cluster's ITransactionalState.",
+                failure);
         }
         finally
         {

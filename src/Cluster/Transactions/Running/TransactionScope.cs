@@ -32,6 +32,12 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
 
     public TransactionContext Context => context;
 
+    /// <summary>Whether the transaction's own code is running. After a timeout it keeps running although the scope is closed.</summary>
+    public bool IsCodeRunning { get; set; }
+
+    /// <summary>Whether the current code belongs to the transaction, and is not background work that it has left behind.</summary>
+    public bool IsActive => IsCodeRunning || IsOpen;
+
     /// <summary>The non-grain participants. Null except in the root scope.</summary>
     public NonGrainParticipants? NonGrain { get; init; }
 
@@ -46,6 +52,18 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             lock (_gate)
                 return !_isClosed;
         }
+    }
+
+    /// <summary>Returns the scope that new transactional work belongs to, or null if such work starts on its own.</summary>
+    /// <exception cref="InvalidOperationException">The caller can neither join the transaction nor work independently of it.</exception>
+    public static TransactionScope? FindActive()
+    {
+        Enumerations.ThrowIfInside();
+        if (Current is not { IsActive: true } scope)
+            return null;
+
+        scope.ThrowIfClosed();
+        return scope;
     }
 
     /// <summary>Whether the lock owner is the one that waits for the transaction, rather than one created inside it.</summary>

@@ -200,7 +200,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetim
     {
         var name = new PreparedName(Guid.NewGuid(), NextTransaction(), 1);
         await using var branch = await PostgresBranch.BeginAsync(
-            _source, name, PostgresIsolation.ReadCommitted, TimeProvider.System, Token);
+            _source.CreateConnection, name, PostgresIsolation.ReadCommitted, TimeProvider.System, Token);
         await WithdrawAsync(branch);
         await branch.PrepareAsync(Token);
 
@@ -220,8 +220,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetim
 
         var refused = await Assert.ThrowsAsync<ClusterException>(
             () => PostgresBranch.BeginAsync(
-                source, new PreparedName(Guid.NewGuid(), NextTransaction(), 1), PostgresIsolation.Serializable, TimeProvider.System,
-                Token));
+                source.CreateConnection, new PreparedName(Guid.NewGuid(), NextTransaction(), 1), PostgresIsolation.Serializable,
+                TimeProvider.System, Token));
         Assert.Contains("max_prepared_transactions is 0", refused.Message, StringComparison.Ordinal);
     }
 
@@ -244,7 +244,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetim
         var identity = await new ClusterIdentity(cluster.Client.Registers).GetAsync(Token);
         Assert.Equal(identity, await new ClusterIdentity(cluster.Other.Registers).GetAsync(Token));
         return await PostgresBranch.BeginAsync(
-            _source, new PreparedName(identity, _transaction, 1), PostgresIsolation.Serializable, TimeProvider.System, Token);
+            _source.CreateConnection, new(identity, _transaction, 1), PostgresIsolation.Serializable, TimeProvider.System, Token);
     }
 
     private PostgresTransactionRecovery Recovery(TimeSpan leaveFor) => new(

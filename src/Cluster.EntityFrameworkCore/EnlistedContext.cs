@@ -1,0 +1,85 @@
+using Cluster.Transactions.Postgres;
+using Cluster.Transactions.Running;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Npgsql;
+
+namespace Cluster.EntityFrameworkCore;
+
+/// <summary>
+/// Lends a context the connection of one attempt. The attempt does not use the context's own connection: after a timeout has closed that,
+/// EF Core would reopen it, and the code that is still running would save its changes outside the transaction.
+/// </summary>
+internal sealed class EnlistedContext : IAttemptObserver
+{
+    private readonly DbContext _context;
+    private readonly DbContextId _lease;
+    private readonly bool _isPooled;
+    private readonly bool _ownsConnection;
+    private readonly NpgsqlConnection _connection;
+
+    public EnlistedContext(DbContext context, NpgsqlConnection connection)
+    {
+        var options = context.GetService<IDbContextOptions>();
+        var given = RelationalOptionsExtension.Extract(options);
+        (_context, _lease) = (context, context.ContextId);
+        _isPooled = options.FindExtension<CoreOptionsExtension>()?.MaxPoolSize is not null;
+        _ownsConnection = given.Connection != connection || given.IsConnectionOwned;
+
+        // A context disposes the connection that it owns when it gets another one.
+        _connection = _ownsConnection ? Clone(connection) : connection;
+    }
+
+    /// <summary>The caller would dispose the context, and a pool would lend it to another request while the code still uses it.</summary>
+    public bool BorrowsFromCaller => true;
+
+    private bool IsDisposed
+    {
+        get
+        {
+            try
+            {
+                _ = _context.Database;
+                return _context.ContextId != _lease;
+            }
+            catch (ObjectDisposedException)
+            {
+                return true;
+            }
+        }
+    }
+
+    public NpgsqlConnection CreateConnection() => Clone(_connection);
+
+    public void Use(PostgresBranch branch)
+    {
+        _context.Database.SetDbConnection(branch.Connection, contextOwnsConnection: false);
+        _context.Database.UseTransaction(branch.Transaction);
+    }
+
+    public void CodeEnded()
+    {
+        if (!IsDisposed)
+        {
+            _context.Database.CurrentTransaction?.Dispose();
+            _context.Database.SetDbConnection(_ownsConnection ? CreateConnection() : _connection, _ownsConnection);
+        }
+        else if (_isPooled)
+        {
+            throw new InvalidOperationException(
+                $"The pooled {_context.GetType().Name} went back to its pool with the transaction's connection. Nothing was committed. "
+                + "Create the context before RunAsync, and dispose it afterward.");
+        }
+    }
+
+    public Task AttemptEndedAsync(bool isCommitted)
+    {
+        // The next attempt must not take rolled-back values for the stored ones.
+        if (!isCommitted && !IsDisposed)
+            _context.ChangeTracker.Clear();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Creates a closed connection with the same data source and password.</summary>
+    private static NpgsqlConnection Clone(ICloneable connection) => (NpgsqlConnection)connection.Clone();
+}

@@ -1,0 +1,14 @@
+namespace Cluster.Transactions.Running;
+
+/// <summary>Work in the coordinator's process that must be finished before the next attempt starts or the caller continues.</summary>
+internal interface IAttemptObserver
+{
+    /// <summary>Whether the code uses an object of the caller, who must therefore wait for the code even after a timeout.</summary>
+    bool BorrowsFromCaller => false;
+
+    /// <summary>Called when the transaction's code has returned or thrown. An exception counts as one that the code threw.</summary>
+    void CodeEnded();
+
+    /// <summary>Called when the code has ended and the outcome is known or in doubt. Must not throw.</summary>
+    Task AttemptEndedAsync(bool isCommitted);
+}
