@@ -147,6 +147,13 @@ public sealed partial class ClusterRegisters
         Checked(durability);
         var ops = values.ToDictionary(StringComparer.Ordinal)
             .Select(value => WriteOp(Checked(value.Key), durability, Bytes(value.Value), level, timeToLive)).ToList();
+        if (TypedValue.HasGrown<T>())
+        {
+            var reads = ops.ConvertAll(op => ReadOp(op.Name, durability, level));
+            foreach (var (read, reply) in reads.Zip(await _client.Value.ExecuteAsync(reads, cancellationToken).ConfigureAwait(false)))
+                TypedValue.CheckUpdate<T>(Serializer, Checked(reply, read, level).Value, read.Name);
+        }
+
         var replies = await _client.Value.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false);
         return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Written(Checked(reply, op, level))))
             .ToDictionary(StringComparer.Ordinal);
@@ -238,6 +245,19 @@ public sealed partial class ClusterRegisters
         typeof(T) == typeof(AnyValue)
             ? (T)(object)TypedValue.Describe(_serializer.Value, bytes)
             : TypedValue.Read<T>(_serializer.Value, bytes);
+
+    /// <summary>Writes a user's value to a map or a multi-value register, unless that would erase a member of another build.</summary>
+    internal async ValueTask PutAsync<T>(string name, ConvergentChange change, CancellationToken cancellationToken)
+    {
+        if (TypedValue.HasGrown<T>())
+        {
+            var current = await ReadAsync(name, new ConvergentChange(change.Type), cancellationToken).ConfigureAwait(false);
+            foreach (var entry in current.Entries!.Where(entry => change.Key is null || entry.Key == change.Key))
+                TypedValue.CheckUpdate<T>(Serializer, entry.Value, name);
+        }
+
+        await ChangeAsync(name, change, cancellationToken).ConfigureAwait(false);
+    }
 
     internal async ValueTask ChangeAsync(string name, ConvergentChange change, CancellationToken cancellationToken) =>
         await SendAsync(

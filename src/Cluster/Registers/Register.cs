@@ -15,6 +15,9 @@ namespace Cluster.Registers;
 /// <para>A value can be of any type that Orleans serializes, up to <see cref="ClusterRegisters.MaxValueBytes"/>. It can be read as the type
 /// that was written or as a compatible one: numbers convert if no information is lost, and classes are matched by the IDs of their
 /// members.</para>
+/// <para>An update or a compare-and-set throws <see cref="RegisterTypeException"/> if it would erase a member that only another build of
+/// <typeparamref name="T"/> has. So does a write once this process has read such a value. See <see cref="RemovedMembersAttribute"/>.
+/// </para>
 /// </remarks>
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <example><code>
@@ -27,6 +30,9 @@ public sealed class Register<T>
 {
     private readonly ClusterRegisters _registers;
 
+    /// <summary>The last content that this instance read or wrote, if another build may have added members to it.</summary>
+    private Content? _seen;
+
     internal Register(ClusterRegisters registers, string name, RegisterDurability durability) =>
         (_registers, Name, Durability) = (registers, name, durability);
 
@@ -35,6 +41,8 @@ public sealed class Register<T>
 
     /// <summary>Gets where the replicas store the register.</summary>
     public RegisterDurability Durability { get; }
+
+    private bool MayGrow => TypedValue.MayGrow<T>(_registers.Serializer) && !ReservedNames.Has(Name);
 
     internal byte[] Bytes(T value) => _registers.Bytes(value);
 
@@ -49,7 +57,7 @@ public sealed class Register<T>
     public async ValueTask<RegisterValue<T>> ReadAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default)
     {
         var reply = await _registers.SendAsync(_registers.ReadOp(Name, Durability, level), level, cancellationToken).ConfigureAwait(false);
-        return _registers.Value<T>(reply, level);
+        return Remembered(reply, level);
     }
 
     /// <summary>Writes a value, replacing the current one.</summary>
@@ -72,9 +80,12 @@ public sealed class Register<T>
     public async ValueTask<RegisterWrite> WriteAsync(
         T value, ConsistencyLevel? level = null, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
-        var reply = await _registers
-            .SendAsync(_registers.WriteOp(Name, Durability, _registers.Bytes(value), level, timeToLive), level, cancellationToken)
-            .ConfigureAwait(false);
+        var op = _registers.WriteOp(Name, Durability, _registers.Bytes(value), level, timeToLive);
+        if (TypedValue.HasGrown<T>())
+            CheckUpdate(await ReadContentAsync(level, cancellationToken).ConfigureAwait(false));
+
+        var reply = await _registers.SendAsync(op, level, cancellationToken).ConfigureAwait(false);
+        _seen = MayGrow ? new(reply.Version, null) : null;
         return new RegisterWrite(reply.Version, reply.Replica);
     }
 
@@ -87,11 +98,32 @@ public sealed class Register<T>
     /// <param name="timeToLive">How long the value lasts. See <see cref="WriteAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
-    public async ValueTask<CompareAndSetResult<T>> CompareAndSetAsync(
-        RegisterVersion expectedVersion, T value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
+    public ValueTask<CompareAndSetResult<T>> CompareAndSetAsync(
+        RegisterVersion expectedVersion, T value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default) =>
+            ReplaceAsync(expectedVersion, value, timeToLive, mayErase: false, cancellationToken);
+
+    /// <summary>A compare-and-set that may be allowed to erase the members of another build.</summary>
+    internal async ValueTask<CompareAndSetResult<T>> ReplaceAsync(
+        RegisterVersion expectedVersion, T value, TimeSpan? timeToLive, bool mayErase, CancellationToken cancellationToken)
     {
-        var reply = await CompareAsync(expectedVersion, _registers.Bytes(value), timeToLive, cancellationToken).ConfigureAwait(false);
-        return reply.Kind == RegisterReplyKind.Mismatch ? Mismatch(reply) : new(true, ClusterRegisters.Value(value, reply));
+        var bytes = _registers.Bytes(value);
+        var replacesValue = expectedVersion != RegisterVersion.None && expectedVersion.IsStrong;
+        if (replacesValue && !mayErase && MayGrow)
+        {
+            // The version may come from another instance or process, as an ETag does. Then only a read shows what it holds.
+            var replaced = _seen is { } seen && seen.Version == expectedVersion
+                ? seen
+                : await ReadContentAsync(null, cancellationToken).ConfigureAwait(false);
+            if (replaced.Version == expectedVersion)
+                CheckUpdate(replaced);
+        }
+
+        var reply = await CompareAsync(expectedVersion, bytes, timeToLive, cancellationToken).ConfigureAwait(false);
+        if (reply.Kind == RegisterReplyKind.Mismatch)
+            return Mismatch(reply);
+
+        _seen = MayGrow ? new(reply.Version, null) : null;
+        return new(true, ClusterRegisters.Value(value, reply));
     }
 
     /// <summary>Deletes the register if it still has the expected version. Always strong.</summary>
@@ -180,6 +212,21 @@ public sealed class Register<T>
         ? after.Value is not null || after.Version.Step > 0
         : !LeaseMark.IsRenewal(before.Value, after.Value);
 
+    private RegisterValue<T> Remembered(RegisterReply reply, ConsistencyLevel? level)
+    {
+        var read = _registers.Value<T>(reply, level);
+        _seen = read.Exists && MayGrow ? new(reply.Version, reply.Value) : null;
+        return read;
+    }
+
+    private async Task<Content> ReadContentAsync(ConsistencyLevel? level, CancellationToken cancellationToken)
+    {
+        var reply = await _registers.SendAsync(_registers.ReadOp(Name, Durability, level), level, cancellationToken).ConfigureAwait(false);
+        return new(reply.Version, reply.Value);
+    }
+
+    private void CheckUpdate(Content replaced) => TypedValue.CheckUpdate<T>(_registers.Serializer, replaced.Value, Name);
+
     private Task<RegisterReply> CompareAsync(
         RegisterVersion expectedVersion, byte[]? value, TimeSpan? timeToLive, CancellationToken cancellationToken)
     {
@@ -197,7 +244,7 @@ public sealed class Register<T>
     {
         try
         {
-            return new CompareAndSetResult<T>(false, _registers.Value<T>(reply, null));
+            return new CompareAndSetResult<T>(false, Remembered(reply, null));
         }
         catch (RegisterTypeException exception)
         {
@@ -205,4 +252,7 @@ public sealed class Register<T>
                 $"Nothing was written, since the register has another version, {reply.Version}. {exception.Message}", exception);
         }
     }
+
+    /// <summary>A version and its stored value. The value is null if this build wrote it.</summary>
+    private sealed record Content(RegisterVersion Version, byte[]? Value);
 }

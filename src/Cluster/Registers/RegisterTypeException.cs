@@ -1,6 +1,8 @@
 namespace Cluster.Registers;
 
-/// <summary>Thrown when a register's value was written as a type that cannot be read as the requested type.</summary>
+/// <summary>
+/// Thrown when a stored value cannot be read as the requested type, or when an update would erase a member that the type lacks.
+/// </summary>
 [GenerateSerializer, Alias("Cluster.Registers.RegisterTypeException")]
 public sealed class RegisterTypeException : ClusterException
 {

@@ -17,8 +17,7 @@ internal static class MemberDefaults
 
         var type = RecordShape.TypeOf(member);
         var constructors = ConstructorsOf(owner).Union(ConstructorsOf(member.DeclaringType!)).ToList();
-        var parameter = constructors.SelectMany(constructor => constructor.GetParameters()).FirstOrDefault(
-            parameter => parameter.ParameterType == type && member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+        var parameter = ParameterOf(constructors, member);
         if (parameter is { HasDefaultValue: true })
         {
             // Reflection returns a number for a nullable enum, and null for the default of a struct.
@@ -62,7 +61,27 @@ internal static class MemberDefaults
             ? value
             : null;
 
-    private static object? ZeroOf(Type type) => Array.CreateInstance(type, 1).GetValue(0);
+    /// <summary>Whether a missing member may get something other than zero or null. Runs no constructor that has parameters.</summary>
+    public static bool HasOtherThanZero(Type owner, MemberInfo member)
+    {
+        if (member is PropertyInfo property && property.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) != true)
+            return true;
+
+        var constructors = ConstructorsOf(owner).Union(ConstructorsOf(member.DeclaringType!)).ToList();
+        return ParameterOf(constructors, member) is null && !ConstructorsOf(owner).Any(each => each.GetParameters().Length == 0)
+            ? constructors.SelectMany(MethodCode.Resolved).Any(step => Sets(step.Operand, member))
+            : TryGet(owner, member, out var value) && !Equals(value, ZeroOf(RecordShape.TypeOf(member)));
+    }
+
+    public static object? ZeroOf(Type type) => Array.CreateInstance(type, 1).GetValue(0);
+
+    private static ParameterInfo? ParameterOf(List<ConstructorInfo> constructors, MemberInfo member) =>
+        constructors.SelectMany(constructor => constructor.GetParameters()).FirstOrDefault(parameter =>
+            parameter.ParameterType == RecordShape.TypeOf(member)
+            && member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+
+    private static bool Sets(object? operand, MemberInfo member) => operand is MemberInfo { Name: var name }
+        && (name == member.Name || name == $"set_{member.Name}" || name == $"<{member.Name}>k__BackingField");
 
     /// <summary>Returns the constructors by ascending parameter count, excluding a record's copy constructor.</summary>
     private static IEnumerable<ConstructorInfo> ConstructorsOf(Type type) =>
@@ -73,11 +92,10 @@ internal static class MemberDefaults
     /// <summary>Detects an initializer such as <c>Gross { get; init; } = Net * 2</c>, which provides no constant default.</summary>
     private static bool ComputesFromArguments(ConstructorInfo constructor, MemberInfo member)
     {
-        string[] names = [member.Name, $"set_{member.Name}", $"<{member.Name}>k__BackingField"];
         var usesArgument = false;
         foreach (var (code, operand) in MethodCode.Resolved(constructor))
         {
-            if (usesArgument && operand is MemberInfo target && names.Contains(target.Name))
+            if (usesArgument && Sets(operand, member))
                 return true;
 
             usesArgument = code != OpCodes.Stfld

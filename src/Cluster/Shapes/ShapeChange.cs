@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace Cluster.Shapes;
 
 /// <summary>How values are stored. Each form adds its own limits or allowances to the rule of <see cref="ShapeChange"/>.</summary>
@@ -9,7 +11,7 @@ internal enum StoredForm
     /// <summary>Serialized by Orleans, which widens numbers. A member with an <c>[Id]</c> may be renamed.</summary>
     Owned,
 
-    /// <summary>Serialized by Orleans, for programs that each have their own class. Members may also be added and removed freely.</summary>
+    /// <summary>Serialized by Orleans, for programs that each have their own class. It may also lack members, or have more.</summary>
     Shared,
 }
 
@@ -40,6 +42,9 @@ internal sealed class ShapeChange
     /// <summary>The first change that must be carried over, or null if the stored bytes can be read as they are.</summary>
     public string? Carried { get; private set; }
 
+    /// <summary>The first member that a read would drop although its type does not list it as removed, or null.</summary>
+    public UnknownMember? Unknown { get; private set; }
+
     /// <summary>The change of one part.</summary>
     public ShapeChange At(int stored, int own) =>
         _parts.GetValueOrDefault((stored, own)) ?? (_parts[(stored, own)] = new(Stored, Own, _form, stored, own));
@@ -53,9 +58,14 @@ internal sealed class ShapeChange
         var (olds, news) = (Stored.PartsOf(stored).ToList(), Own.PartsOf(own).ToList());
         matches = _matches[(stored, own)] = [];
         Pair((old, next) => old.Name == next.Name && old.Key == next.Key);
-        Pair((old, next) => old.Name is not null && old.Name == next.Name && !IsReplaced(old, next));
-        Pair((old, next) => old.Key == next.Key && (old.Name is null || next.Name is null || _form == StoredForm.Shared || HasId(old)));
+        Pair((old, next) => old.Name is not null && (old.Name == next.Name || old.Name == next.Member?.Name) && !IsReplaced(old, next));
+        Pair((old, next) => old.Key == next.Key && (old.Name is null || next.Name is null || IsRenamed(old, next)));
         return matches;
+
+        // A parameter's position is no sign of a rename: a new parameter takes the position of the last one if that was removed.
+        bool IsRenamed(ShapePart old, ShapePart next) => HasId(old)
+            ? !IsRemoved(old, own)
+            : _form == StoredForm.Shared && (!IsUsers(own) || old.Name!.Equals(next.Name, StringComparison.OrdinalIgnoreCase));
 
         void Pair(Func<ShapePart, ShapePart, bool> continues)
         {
@@ -72,6 +82,12 @@ internal sealed class ShapeChange
             && (Stored.KindOf(old) != Own.KindOf(next) || !news.Exists(other => Own.Parts[other].Key == old.Key));
     }
 
+    /// <summary>Describes a stored member that has no counterpart in a part of this build. Returns null if it may be dropped.</summary>
+    public UnknownMember? UnknownOf(int member, int own) =>
+        Stored.Parts[member].Name is { } name && IsUsers(own) && !IsRemoved(Stored.Parts[member], own)
+            ? new(Own.Parts[own].Type!, name)
+            : null;
+
     private static string Describe(ShapePart part) => part.Kind switch
     {
         _ when part.Values is not null => $"an enum of {SimpleTypes.NameOf(part.Kind)}",
@@ -85,6 +101,11 @@ internal sealed class ShapeChange
         : $"{path}.{part.Name ?? MemberKey.Describe(part.Key)}".TrimStart('.');
 
     private bool HasId(ShapePart member) => _form != StoredForm.Row && !MemberKey.IsParameter(member.Key);
+
+    private bool IsUsers(int own) => Own.Parts[own].Type is { } type && TypeShapes.IsUsers(type);
+
+    private bool IsRemoved(ShapePart member, int own) => _form != StoredForm.Row
+        && Own.Parts[own].Type!.GetCustomAttributes<RemovedMembersAttribute>().Any(removed => removed.Names.Contains(member.Name));
 
     private string? Compare(int stored, int own, string path)
     {
@@ -139,12 +160,12 @@ internal sealed class ShapeChange
             if (Match(stored, own).TryGetValue(index, out var next))
             {
                 Carried ??= old.Key != Own.Parts[next].Key || old.IsAdded ? $"member {place} has moved" : null;
-                if (Compare(index, next, place) is { } difference)
-                    return difference;
+                if (Compare(index, next, place) is { } inner)
+                    return inner;
             }
-            else if (_form != StoredForm.Shared)
+            else if (CompareMissing(index, stored, own, place) is { } difference)
             {
-                return $"member {place} was removed or renamed";
+                return difference;
             }
         }
 
@@ -161,6 +182,23 @@ internal sealed class ShapeChange
         }
 
         return null;
+    }
+
+    private string? CompareMissing(int member, int stored, int own, string place)
+    {
+        var old = Stored.Parts[member];
+        var successor = Added(stored, own).Select(index => Own.Parts[index]).FirstOrDefault(added => added.Key == old.Key).Name;
+        Unknown ??= UnknownOf(member, own);
+        if (IsRemoved(old, own))
+        {
+            Carried ??= successor is null ? null : $"member {place} was replaced";
+            return null;
+        }
+
+        return _form != StoredForm.Shared ? $"member {place} was removed or renamed"
+            : successor is null ? null
+            : $"member {place} was removed or renamed, and {successor} has its position. Put [RemovedMembers(\"{old.Name}\")] on "
+                + $"{TypeShapes.NameOf(Own.Parts[own].Type!)}, or [property: StoredName(\"{old.Name}\")] on {successor}";
     }
 
     /// <summary>Returns the parts that have no counterpart in the stored shape.</summary>

@@ -36,6 +36,10 @@ internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, 
     /// <summary>In a layout, whether rows may have been stored without this member.</summary>
     public bool IsAdded { get; init; }
 
+    /// <inheritdoc cref="MemberDefaults.HasOtherThanZero"/>
+    [JsonIgnore]
+    public bool HasOtherDefault { get; init; }
+
     /// <summary>The serialized type. Null if the shape was read from storage.</summary>
     [JsonIgnore]
     public Type? Type { get; init; }
@@ -55,6 +59,7 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
 {
     private const byte Nullable = 0x80;
     private const string NamesMark = "names ";
+    private const string DefaultsMark = "defaults ";
 
     [JsonIgnore]
     public ValueKind Kind => Parts[0].Kind;
@@ -69,8 +74,10 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
             var shapes = new List<TypeShape>();
             while (reader.BaseStream.Position < bytes.Length)
                 shapes.Add(Decode(reader));
-            var names = shapes.FindAll(shape => shape.Name.StartsWith(NamesMark, StringComparison.Ordinal));
-            return names.Count == 0 ? shapes : [.. shapes.Zip(names, (shape, named) => shape.WithNames(named.Name[NamesMark.Length..]))];
+            var (names, defaults) = (TextsOf(shapes, NamesMark), TextsOf(shapes, DefaultsMark));
+            return names.Count == 0
+                ? shapes
+                : [.. names.Select((text, index) => shapes[index].WithNames(text).WithDefaults(defaults.ElementAtOrDefault(index)))];
         }
         catch (EndOfStreamException exception)
         {
@@ -108,8 +115,15 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
                 .. (part.Values ?? []).Select(value => FormattableString.Invariant($"{Uri.EscapeDataString(value.Key)} {value.Value}")),
                 .. (part.Elements ?? []).Select(name => Uri.EscapeDataString(name)),
             ]).TrimEnd());
-        return new TypeShape(NamesMark + string.Join(',', parts), [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
+        return EncodeText(NamesMark + string.Join(',', parts));
     }
+
+    /// <summary>Encodes the indexes of the parts that have a default other than zero, as one more shape.</summary>
+    public byte[] EncodeDefaults() =>
+        EncodeText(DefaultsMark + string.Join(' ', Parts.Index().Where(part => part.Item.HasOtherDefault).Select(part => part.Index)));
+
+    /// <summary>Encodes a text as the name of a shape, which readers of all versions skip.</summary>
+    public static byte[] EncodeText(string text) => new TypeShape(text, [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
 
     /// <summary>The index of the part that describes a part's type.</summary>
     public int First(int index) => Parts[index].Kind == ValueKind.Repeated ? (int)Parts[index].Detail : index;
@@ -135,6 +149,9 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
             : throw new FormatException("The description of a stored value's type is empty.");
     }
 
+    private static List<string> TextsOf(List<TypeShape> shapes, string mark) =>
+        [.. shapes.Where(shape => shape.Name.StartsWith(mark, StringComparison.Ordinal)).Select(shape => shape.Name[mark.Length..])];
+
     private static bool HasDetail(ValueKind kind) => kind is ValueKind.Composite or ValueKind.Generic or ValueKind.Repeated;
 
     private static ShapePart WithNames(ShapePart part, string text)
@@ -154,4 +171,8 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
     }
 
     private TypeShape WithNames(string names) => this with { Parts = [.. Parts.Zip(names.Split(','), WithNames)] };
+
+    private TypeShape WithDefaults(string? indexes) => indexes?.Split(' ') is { } listed
+        ? this with { Parts = [.. Parts.Select((part, index) => part with { HasOtherDefault = listed.Contains($"{index}") })] }
+        : this;
 }

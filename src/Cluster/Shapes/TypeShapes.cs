@@ -19,6 +19,9 @@ internal static class TypeShapes
     /// <summary>Whether a type belongs neither to .NET nor to Cluster.</summary>
     public static bool IsUsers(Type type) => !PlanWriter.IsPlatform(type.Assembly) && type.Assembly.GetName().Name != "Cluster.Silo";
 
+    /// <summary>Whether only a value shows which members it has.</summary>
+    public static bool IsOpen(Type type) => type.IsInterface || type.IsAbstract || type == typeof(object);
+
     /// <summary>Describes a type, given a function that returns the parts that its serializer writes.</summary>
     public static List<ShapePart> Describe(Type root, Func<Type, TypeParts?> partsOf)
     {
@@ -55,7 +58,12 @@ internal static class TypeShapes
 
     private static KnownShape Create(Type root, ICodecProvider codecs)
     {
-        var parts = Describe(root, type => PartsOf(type, codecs));
+        var described = Describe(root, type => PartsOf(type, codecs));
+        var parts = described.ConvertAll(part => part.Member is null || !IsUsers(described[part.Parent].Type!) ? part : part with
+        {
+            Name = part.Member.GetCustomAttribute<StoredNameAttribute>()?.Name ?? part.Name,
+            HasOtherDefault = MemberDefaults.HasOtherThanZero(described[part.Parent].Type!, part.Member),
+        });
 
         // A simple type's name follows from its kind, but an enum's does not.
         var name = parts[0].Kind == ValueKind.Other || !SimpleTypes.IsSimple(parts[0].Kind) || root.IsEnum ? NameOf(root) : "";
@@ -64,7 +72,7 @@ internal static class TypeShapes
 
     private static TypeParts? PartsOf(Type type, ICodecProvider codecs)
     {
-        if (type.IsInterface || type.IsAbstract || type == typeof(object))
+        if (IsOpen(type))
             return null;
         if (type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
         {
@@ -130,10 +138,22 @@ internal sealed class KnownShape(TypeShape shape)
     public bool NeedsNames { get; } =
         shape.Parts.Any(part => (part.Kind == ValueKind.Composite || part.Values is not null) && TypeShapes.IsUsers(part.Type!));
 
+    /// <summary>Whether a value may contain a user's class, to which another build may have added members.</summary>
+    public bool MayGrow { get; } =
+        shape.Parts.Any(part => TypeShapes.IsOpen(part.Type!) || (part.Kind == ValueKind.Composite && TypeShapes.IsUsers(part.Type!)));
+
     /// <summary>The encoded shape that follows a value with no other embedded types.</summary>
     public byte[] Alone => field ??= Encode([this]);
 
+    /// <summary>Whether stored shapes are this one alone. Earlier versions left out its end: the defaults, or also the names.</summary>
+    public bool Describes(ReadOnlySpan<byte> stored) => Alone.AsSpan().StartsWith(stored);
+
     public static byte[] Encode(List<KnownShape> shapes) => shapes.Exists(known => known.NeedsNames)
-        ? [.. shapes.SelectMany(known => known.Bytes), .. shapes.SelectMany(known => known.Names)]
+        ? [.. shapes.SelectMany(known => known.Bytes), .. shapes.SelectMany(known => known.Names), .. DefaultsOf(shapes)]
         : [.. shapes.SelectMany(known => known.Bytes)];
+
+    private static IEnumerable<byte> DefaultsOf(List<KnownShape> shapes) =>
+        shapes.Exists(known => known.Shape.Parts.Any(part => part.HasOtherDefault))
+            ? shapes.SelectMany(known => known.Shape.EncodeDefaults())
+            : [];
 }

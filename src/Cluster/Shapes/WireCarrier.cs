@@ -19,6 +19,36 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
         return root.ToArray(serializer);
     }
 
+    /// <summary>Returns an object's fields with their members' keys, or null if the object does not have the stored layout.</summary>
+    public static List<(uint Key, WireField Field)>? MembersOf(WireField value, ShapeChange change, int stored, int own)
+    {
+        var next = change.Own.Parts[own];
+        var sections = (change.Stored.Parts[stored].HasParameters ?? next.HasParameters) == true ? 2 : 1;
+        return value.Sections.Count != next.Detail * sections ? null : value.Sections.SelectMany((section, index) => section.Select(
+            member => (MemberKey.Of(index / sections, member.Id, isParameter: sections == 2 && index % 2 == 0), member.Field))).ToList();
+    }
+
+    /// <summary>Returns a collection's items with the parts that describe them, or null if its layout is not known.</summary>
+    /// <remarks>Orleans writes the items after a count or a comparer. Their types cycle through the type arguments.</remarks>
+    public static IEnumerable<(WireField Field, int Stored, int Own)>? ItemsOf(WireField value, ShapeChange change, int stored, int own)
+    {
+        var type = change.Own.Parts[own].Type!;
+        var (isWrapped, firstId) = (type.IsArray ? "List" : type.Name.Split('`')[0]) switch
+        {
+            "KeyValuePair" => (false, 0),
+            "List" or "Queue" or "Tuple" or "ValueTuple" or "EnumerableCodec" or "ListInterfaceCodec" or "ReadOnlyListInterfaceCodec"
+                or "CollectionInterfaceCodec" or "ReadOnlyCollectionInterfaceCodec" => (false, 1),
+            "HashSet" or "Dictionary" => (false, 2),
+            "ImmutableArray" or "ImmutableList" or "ImmutableHashSet" => (true, 1),
+            "ImmutableDictionary" => (true, 2),
+            _ => (false, -1),
+        };
+        var items = isWrapped ? value.Sections[0].Find(member => member.Id == 0).Field?.Content : value;
+        var arguments = change.Match(stored, own).OrderBy(argument => argument.Key).ToList();
+        return firstId < 0 ? null : (items?.Sections ?? []).SelectMany(section => section).Where(item => item.Id >= firstId)
+            .Select((item, index) => (item.Field, arguments[index % arguments.Count].Key, arguments[index % arguments.Count].Value));
+    }
+
     private static InvalidCastException Unsupported(ShapeChange change, int stored, int own) => new(
         $"{change.At(stored, own).Carried}, which cannot be carried over inside {TypeShapes.NameOf(change.Own.Parts[own].Type!)}.");
 
@@ -50,7 +80,8 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
             }
             else
             {
-                CarryItems(content, change, stored, own);
+                foreach (var item in ItemsOf(content, change, stored, own) ?? throw Unsupported(change, stored, own))
+                    Carry(item.Field, change, item.Stored, item.Own);
             }
         }
 
@@ -62,14 +93,9 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
     private void CarryMembers(WireField value, ShapeChange change, int stored, int own)
     {
         var next = change.Own.Parts[own];
-        var layers = (int)next.Detail;
-        var (before, after) = (value.Sections.Count / layers, next.HasParameters == true ? 2 : 1);
-        if (value.Sections.Count != layers * ((change.Stored.Parts[stored].HasParameters ?? next.HasParameters) == true ? 2 : 1))
-            throw Unsupported(change, stored, own);
-
+        var (layers, after) = ((int)next.Detail, next.HasParameters == true ? 2 : 1);
         var members = change.Stored.PartsOf(stored).ToDictionary(index => change.Stored.Parts[index].Key);
-        var fields = value.Sections.SelectMany((section, index) => section.Select(
-            member => (Key: MemberKey.Of(index / before, member.Id, isParameter: before == 2 && index % 2 == 0), member.Field))).ToList();
+        var fields = MembersOf(value, change, stored, own) ?? throw Unsupported(change, stored, own);
         value.Sections = [.. Enumerable.Range(0, layers * after).Select(_ => new List<(uint, WireField)>())];
         foreach (var (key, field) in fields)
         {
@@ -99,28 +125,5 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
         void Put(uint key, WireField field) =>
             value.Sections[(MemberKey.LayerOf(key) * after) + (MemberKey.IsParameter(key) ? 0 : after - 1)]
                 .Add((MemberKey.IdOf(key), field));
-    }
-
-    /// <summary>Orleans writes the items after a count or a comparer. Their types cycle through the type arguments.</summary>
-    private void CarryItems(WireField value, ShapeChange change, int stored, int own)
-    {
-        var type = change.Own.Parts[own].Type!;
-        var (isWrapped, firstId) = (type.IsArray ? "List" : type.Name.Split('`')[0]) switch
-        {
-            "KeyValuePair" => (false, 0),
-            "List" or "Queue" or "Tuple" or "ValueTuple" or "EnumerableCodec" or "ListInterfaceCodec" or "ReadOnlyListInterfaceCodec"
-                or "CollectionInterfaceCodec" or "ReadOnlyCollectionInterfaceCodec" => (false, 1),
-            "HashSet" or "Dictionary" => (false, 2),
-            "ImmutableArray" or "ImmutableList" or "ImmutableHashSet" => (true, 1),
-            "ImmutableDictionary" => (true, 2),
-            _ => throw Unsupported(change, stored, own),
-        };
-        var items = isWrapped ? value.Sections[0].Find(member => member.Id == 0).Field?.Content : value;
-        var arguments = change.Match(stored, own).OrderBy(argument => argument.Key).ToList();
-        foreach (var (index, item) in (items?.Sections ?? []).SelectMany(section => section).Where(item => item.Id >= firstId).Index())
-        {
-            var (old, next) = arguments[index % arguments.Count];
-            Carry(item.Field, change, old, next);
-        }
     }
 }

@@ -89,7 +89,7 @@ public sealed class ClusterTransaction
         ArgumentNullException.ThrowIfNull(register);
         if (timeToLive <= TimeSpan.Zero)
             throw new ArgumentException($"A time to live must be positive; this one is {timeToLive}.", nameof(timeToLive));
-        Write(work => work.Write(NameOf(register), register.Bytes(value), timeToLive));
+        Write(work => work.Update<T>(NameOf(register), register.Bytes(value), timeToLive));
     }
 
     /// <summary>Deletes a register when the transaction commits.</summary>

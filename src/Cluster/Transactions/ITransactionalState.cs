@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Transactions;
 
 /// <summary>
@@ -44,6 +46,9 @@ public interface ITransactionalState<T>
 
     /// <summary>Writes the value under an exclusive lock.</summary>
     /// <exception cref="ArgumentException">The value is larger than <see cref="ClusterTransactions.MaxStateBytes"/> bytes.</exception>
+    /// <exception cref="Cluster.Registers.RegisterTypeException">
+    /// The write would erase a member that only another build of <typeparamref name="T"/> has. See <see cref="RemovedMembersAttribute"/>.
+    /// </exception>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     Task WriteAsync(T value);
 
@@ -51,9 +56,33 @@ public interface ITransactionalState<T>
     /// <param name="change">Computes the new value from the current one.</param>
     /// <returns>The new value.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
+    [OverloadResolutionPriority(1)] // A lambda that only throws, or returns null, fits the asynchronous overloads too.
     Task<T> UpdateAsync(Func<T, T> change);
 
+    /// <inheritdoc cref="UpdateAsync(Func{T, T})"/>
+    /// <remarks>Throws <see cref="InvalidOperationException"/> if the transaction changes the state while the function runs.</remarks>
+    async Task<T> UpdateAsync(Func<T, Task<T>> change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var value = await change(await ReadForUpdateAsync().ConfigureAwait(true)).ConfigureAwait(true);
+        await WriteAsync(value).ConfigureAwait(true);
+        return value;
+    }
+
     /// <summary>Reads the value, modifies it in place and writes it, under an exclusive lock.</summary>
+    /// <exception cref="ArgumentException">
+    /// The change would be lost, because the value is a struct or is immutable, or because the function assigns to its parameter. Return
+    /// the new value instead.
+    /// </exception>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     Task UpdateAsync(Action<T> change);
+
+    /// <inheritdoc cref="UpdateAsync(Action{T})"/>
+    async Task UpdateAsync(Func<T, Task> change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var value = await ReadForUpdateAsync().ConfigureAwait(true);
+        await change(value).ConfigureAwait(true);
+        await WriteAsync(value).ConfigureAwait(true);
+    }
 }

@@ -22,6 +22,12 @@ public sealed class SagaBuilderTests
         }
     }
 
+    [Fact]
+    public void Parallel_WithAnAsyncFunction_IsRefused() => Assert.Contains(
+        "cannot be async",
+        Assert.Throws<ArgumentException>(() => new SagaBuilder<Play>("test", 1).Parallel(async _ => await Task.Yield())).Message,
+        StringComparison.Ordinal);
+
     [Theory]
     [InlineData(typeof(ParentSaga), "has the child 'waiting' with a state of type Waits")]
     [InlineData(typeof(EndlessSaga), "is its own descendant")]

@@ -82,6 +82,75 @@ public sealed class StoredValueTests
         Assert.Equal(TypedValue.Write(Serializer, new PayUntaxed(100)), TypedValue.Carry<PayUntaxed>(Serializer, old));
     }
 
+    [Fact]
+    public void RemovedParameter_IsNeverReadAsItsSuccessor()
+    {
+        var refusal = Assert.Throws<RegisterTypeException>(() => Read<Indebted, Rewarded>(new(10, 999)));
+
+        Assert.Contains("Put [RemovedMembers(\"Debt\")] on Rewarded", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(new(10, 5), Read<Indebted, Forgiven>(new(10, 999)));
+        Assert.Equal(new(10, 0), Read<CustomerWithPoints, CustomerWithLevel>(new(10, 700)));
+        Assert.Equal(
+            TypedValue.Write(Serializer, new Forgiven(10)),
+            TypedValue.Carry<Forgiven>(Serializer, TypedValue.Write(Serializer, new Indebted(10, 999))));
+    }
+
+    [Fact]
+    public void RenamedParameter_WithItsStoredName_IsReadByBothBuilds()
+    {
+        Assert.Equal(new(10, 999), Read<Indebted, Owing>(new(10, 999)));
+        Assert.Equal(new(10, 999), Read<Owing, Indebted>(new(10, 999)));
+        Assert.Equal(999, TypedValue.Read<Owing>(Serializer, Edit(TypedValue.Write(Serializer, new Owing(10, 999)), "Debt", "Owed")).Owed);
+    }
+
+    [Fact]
+    public void UnknownMember_IsFoundAtAnyDepth_IfItHasData()
+    {
+        CustomerWithPoints blank = new(10, 0), filled = new(10, 700);
+
+        Assert.Equal("Points", Unknown<Box<Box<CustomerWithPoints>>, Box<Box<Customer>>>(new(new(filled))));
+        Assert.Equal("Points", Unknown<List<CustomerWithPoints>, Customer[]>([blank, blank, filled]));
+        Assert.Equal("Points", Unknown<Dictionary<int, CustomerWithPoints>, Dictionary<int, Customer>>(new() { [1] = filled }));
+        Assert.Equal("Points", Unknown<Stack<CustomerWithPoints>, Stack<Customer>>(new([filled])));
+        Assert.Equal("Note", Unknown<PayWithNote, Pay>(new("", 100, 19)));
+        Assert.Null(Unknown<PayWithNote, Pay>(new(null, 100, 19)));
+        Assert.Null(Unknown<List<CustomerWithPoints>, List<Customer>>([blank]));
+        Assert.Null(Unknown<List<CustomerWithPoints>, List<CustomerWithoutPoints>>([filled]));
+        Assert.Null(Unknown<Customer, CustomerWithPoints>(new(10)));
+    }
+
+    [Fact]
+    public void UnknownMember_ThatIsZeroAgainstItsDefault_HasData()
+    {
+        Assert.Equal("IsActive", Unknown<ActiveCustomer, Customer>(new() { IsActive = false }));
+        Assert.Equal("Tries", Unknown<PayWithTries, Pay>(new(100, 19) { Tries = 0 }));
+        Assert.Equal("Currency", Unknown<PayInCurrency, Pay>(new(100, null!, 19)));
+    }
+
+    [Fact]
+    public void UnknownMember_InAValueOfAnotherTypeThanDeclared_IsFound()
+    {
+        // As if the class of that name had no Points in this build.
+        var stored = TypedValue.Write(Serializer, new Box<object>(new Box<CustomerWithPoints>(new(10, 700))));
+        var older = Edit(stored, "Shapes.CustomerWithPoints", "Shapes.CustomerOfYearsAgo");
+
+        Assert.Null(TypedValue.FindUnknown<Box<object>>(Serializer, stored));
+        Assert.Equal("Points", TypedValue.FindUnknown<Box<object>>(Serializer, older)?.Name);
+    }
+
+    [Fact]
+    public void Value_WithoutASerializer_SaysWhatToAdd() => Assert.All(
+        [
+            Assert.Throws<ArgumentException>(() => TypedValue.Write(Serializer, new Unmarked(1))),
+            Assert.Throws<ArgumentException>(() => TypedValue.Write<object>(Serializer, new Unmarked(1))),
+            Assert.Throws<ArgumentException>(() => TypedValue.Write(Serializer, new List<Box<Unmarked>> { new(new(1)) })),
+            (Exception)Assert.Throws<RegisterTypeException>(() => Read<Customer, Unmarked>(new(1))),
+        ],
+        refusal => Assert.Contains("Unmarked. Put [GenerateSerializer] on that type", refusal.Message, StringComparison.Ordinal));
+
+    private static string? Unknown<TNew, TOld>(TNew value) =>
+        TypedValue.FindUnknown<TOld>(Serializer, TypedValue.Write(Serializer, value))?.Name;
+
     private static byte[] Edit(byte[] stored, string text, string replacement) =>
         Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(stored).Replace(text, replacement, StringComparison.Ordinal));
 

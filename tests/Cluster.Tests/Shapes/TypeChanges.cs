@@ -70,7 +70,7 @@ public static class TypeChanges
         ["property of another type"] = new(Paid, typeof(PayDated), null, "Net"),
         ["parameter without a default"] = Refused("Fee", new PayWithFee(100, 19, 0), StoredAs.Register),
         ["property removed"] = Refused("Tax", new PayUntaxed(100), StoredAs.Register, StoredAs.PushedEvent),
-        ["property renamed"] = Refused("Tax", new PayRenamed(100, 19), StoredAs.Register),
+        ["property renamed"] = Refused("Tax", new PayRenamed(100, 19)),
         ["number widened"] =
             Refused("Net", new PayWide(100, 19), StoredAs.Register, StoredAs.SagaState, StoredAs.Json, StoredAs.PushedEvent),
         ["property computed from others"] = new(Paid, typeof(PayWithGross), null, "Gross")

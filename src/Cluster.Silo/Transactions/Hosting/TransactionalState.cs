@@ -1,5 +1,6 @@
 using System.Reflection;
 using Cluster.Registers.Typing;
+using Cluster.Shapes;
 using Cluster.Transactions;
 using Cluster.Transactions.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,24 +30,50 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
 
     public async Task<T> ReadAsync() => Decode(await _host.OperateAsync(_name, Access.Read, null));
 
-    public async Task<T> ReadForUpdateAsync() => Decode(await _host.OperateAsync(_name, Access.ReadForUpdate, null));
+    public async Task<T> ReadForUpdateAsync() => Decode(await LockAsync());
 
-    public async Task WriteAsync(T value) => await _host.OperateAsync(_name, Access.Write, Encode(value));
+    public async Task WriteAsync(T value) => await ReplaceAsync(TypedValue.MayGrow<T>(_serializer) ? await LockAsync() : null, value);
 
     public async Task<T> UpdateAsync(Func<T, T> change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var value = change(await ReadForUpdateAsync());
-        await WriteAsync(value);
-        return value;
+        LostChange.CheckResult(change);
+        var read = await LockAsync();
+        return await ReplaceAsync(read, change(Decode(read)));
     }
 
     public async Task UpdateAsync(Action<T> change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var value = await ReadForUpdateAsync();
+        var read = await LockAsync();
+        var value = Decode(read);
+        LostChange.CheckInPlace(change, value);
         change(value);
-        await WriteAsync(value);
+        await ReplaceAsync(read, value);
+    }
+
+    public async Task<T> UpdateAsync(Func<T, Task<T>> change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var read = await LockAsync();
+        var value = await change(Decode(read));
+        var now = await LockAsync();
+        return now.AsSpan().SequenceEqual(read)
+            ? await ReplaceAsync(read, value)
+            : throw new InvalidOperationException(
+                $"The transaction wrote the state '{_name}' while an async update of it was running, and the update would undo that write. "
+                    + "Await the updates one after another, or await first and then update with a function that is not async.");
+    }
+
+    public async Task UpdateAsync(Func<T, Task> change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        await UpdateAsync(async value =>
+        {
+            LostChange.CheckInPlace(change, value);
+            await change(value);
+            return value;
+        });
     }
 
     private static Func<T> FindInitial()
@@ -56,6 +83,24 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
             && type.GetConstructor(BindingFlags.Public | BindingFlags.Instance, []) is not null
             ? Activator.CreateInstance<T>
             : () => default!;
+    }
+
+    /// <summary>Reads for an update. Parallel calls of one transaction that waited all get one value, so they read again.</summary>
+    private async ValueTask<byte[]?> LockAsync()
+    {
+        var reading = _host.OperateAsync(_name, Access.ReadForUpdate, null);
+        var waits = !reading.IsCompleted;
+        var read = await reading;
+        return waits ? await _host.OperateAsync(_name, Access.ReadForUpdate, null) : read;
+    }
+
+    private async ValueTask<T> ReplaceAsync(byte[]? read, T value)
+    {
+        var bytes = Encode(value);
+        if (value is not null)
+            TypedValue.CheckUpdate<T>(_serializer, read, _name);
+        await _host.OperateAsync(_name, Access.Write, bytes);
+        return value;
     }
 
     private T Decode(byte[]? bytes) => bytes is null ? Initial() : TypedValue.Read<T>(_serializer, bytes);

@@ -100,8 +100,9 @@ public sealed class FencedRegister<T>
             var next = change(now);
             if (ReferenceEquals(next, now))
                 return now;
-            var swapped = await _register.CompareAndSetAsync(
-                read.Exists ? read.Version : RegisterVersion.None, next, cancellationToken: cancellationToken).ConfigureAwait(false);
+            var expected = read.Exists ? read.Version : RegisterVersion.None;
+            var swapped = await _register.ReplaceAsync(expected, next, null, mayErase: !next.Exists, cancellationToken)
+                .ConfigureAwait(false);
             if (swapped.Succeeded)
                 return next;
             read = swapped.Current;

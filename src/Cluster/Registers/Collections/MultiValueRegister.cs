@@ -24,7 +24,7 @@ public sealed class MultiValueRegister<T>
     /// The silo was lost. The write may have taken effect, may still do so, or may never do so.
     /// </exception>
     public ValueTask WriteAsync(T value, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(
+        _registers.PutAsync<T>(
             Name, new ConvergentChange(ConvergentType.MultiValue) { Value = _registers.Bytes(value) }, cancellationToken);
 
     /// <summary>

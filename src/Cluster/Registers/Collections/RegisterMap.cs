@@ -23,7 +23,7 @@ public sealed class RegisterMap<T>
     /// The silo was lost. The change may have taken effect, may still do so, or may never do so.
     /// </exception>
     public ValueTask PutAsync(string key, T value, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(
+        _registers.PutAsync<T>(
             Name,
             new ConvergentChange(ConvergentType.Map)
             {

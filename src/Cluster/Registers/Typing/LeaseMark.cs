@@ -35,5 +35,5 @@ internal static class LeaseMark
     /// <summary>Whether the same lease has rewritten the previous value unchanged.</summary>
     public static bool IsRenewal(byte[]? before, byte[]? after) => Of(before) is not null && before.AsSpan().SequenceEqual(after);
 
-    private static byte[] Encode(string lease) => new TypeShape(Word + lease, [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
+    private static byte[] Encode(string lease) => TypeShape.EncodeText(Word + lease);
 }

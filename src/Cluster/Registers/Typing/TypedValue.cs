@@ -19,7 +19,7 @@ namespace Cluster.Registers.Typing;
 /// format, a value without a shape would have to end with both the marker and its own length.</para>
 /// <para>
 /// Orleans writes a type by name when a member is declared as a base class or an interface. The shapes of those types follow the first
-/// shape, in the order in which their names appear. Member names follow all shapes.
+/// shape, in the order in which their names appear. Member names, and then defaults, follow all shapes.
 /// </para>
 /// </remarks>
 internal static class TypedValue
@@ -28,6 +28,7 @@ internal static class TypedValue
     private const int TailBytes = 3 * sizeof(uint);
 
     /// <summary>Writes a value with its shape.</summary>
+    /// <exception cref="ArgumentException">Orleans has no serializer for the value or for a part of it.</exception>
     public static byte[] Write<T>(Serializer serializer, T value)
     {
         using var session = serializer.SessionPool.GetSession();
@@ -49,6 +50,11 @@ internal static class TypedValue
             writer.Write(tail);
             writer.Commit();
             return writer.Output.ToArray();
+        }
+        catch (Exception exception) when (exception.GetBaseException() is CodecNotFoundException missing)
+        {
+            throw new ArgumentException(
+                $"A {TypeShapes.NameOf(value?.GetType() ?? typeof(T))} cannot be stored. {Remedy(missing)}", exception);
         }
         finally
         {
@@ -97,10 +103,60 @@ internal static class TypedValue
         catch (Exception exception) when (exception is not RegisterTypeException)
         {
             // Built-in and custom codecs throw many kinds of exceptions on the bytes of another type.
-            throw new RegisterTypeException(
-                $"The stored value{Written(stored)} cannot be read as {typeof(T).Name}: {exception.Message}", exception);
+            var why = exception.GetBaseException() is CodecNotFoundException missing ? Remedy(missing) : exception.Message;
+            throw new RegisterTypeException($"The stored value{Written(stored)} cannot be read as {typeof(T).Name}: {why}", exception);
         }
     }
+
+    /// <inheritdoc cref="KnownShape.MayGrow"/>
+    public static bool MayGrow<T>(Serializer serializer) => TypeShapes.Of(Expected<T>.Type, serializer.SessionPool.CodecProvider).MayGrow;
+
+    /// <summary>Whether this process has read a <typeparamref name="T"/> from a build that gives it more members.</summary>
+    public static bool HasGrown<T>() => Expected<T>.HasGrown;
+
+    /// <summary>Throws if replacing a stored value with a <typeparamref name="T"/> would erase a member that this build lacks.</summary>
+    /// <exception cref="RegisterTypeException">The message names the member.</exception>
+    public static void CheckUpdate<T>(Serializer serializer, ReadOnlySpan<byte> stored, string name)
+    {
+        if (FindUnknown<T>(serializer, stored) is { } unknown)
+        {
+            var owner = TypeShapes.NameOf(unknown.Owner);
+            throw new RegisterTypeException(
+                $"Nothing was written to '{name}', because that would erase the member {unknown.Name}, which {owner} lacks in this build. "
+                    + "Leave the update to a build that has the member. If it was removed on purpose, "
+                    + $"put [RemovedMembers(\"{unknown.Name}\")] on {owner}.",
+                null!);
+        }
+    }
+
+    /// <summary>Returns a stored member with data that this build lacks. A value that cannot be read at all has none.</summary>
+    public static UnknownMember? FindUnknown<T>(Serializer serializer, ReadOnlySpan<byte> stored)
+    {
+        var shapes = ShapesOf(stored);
+        if (shapes.IsEmpty || TypeShapes.Of(Expected<T>.Type, serializer.SessionPool.CodecProvider) is not { MayGrow: true } own
+            || own.Describes(shapes))
+        {
+            return null;
+        }
+
+        using var session = serializer.SessionPool.GetSession();
+        var value = stored[..LengthOf(stored)];
+        var named = NamedTypes(serializer, value);
+        if (shapes.StartsWith(Encode(own, named, session)))
+            return null;
+
+        var written = TypeShape.Decode(shapes);
+        var changes = written.Skip(1).Zip(named).Where(other => other.Second is not null).DistinctBy(other => other.Second).ToDictionary(
+            other => other.Second!, other => new ShapeChange(other.First, ShapeOf(other.Second, session).Shape, StoredForm.Shared));
+        var change = new ShapeChange(written[0], own.Shape, StoredForm.Shared);
+        return changes.Values.Append(change).Any(other => other.Unknown is not null)
+            ? new UnknownMembers(serializer, changes).Find(WireField.Parse(serializer, value), change)
+            : null;
+    }
+
+    private static string Remedy(CodecNotFoundException missing) =>
+        $"{missing.Message} Put [GenerateSerializer] on that type, and number its properties with [Id(0)], [Id(1)] and so on. "
+        + "The parameters of a record need no [Id].";
 
     /// <summary>Describes a stored value for display, without needing the application's types.</summary>
     public static AnyValue Describe(Serializer serializer, ReadOnlySpan<byte> stored)
@@ -158,7 +214,7 @@ internal static class TypedValue
             if (field.WireType == WireType.VarInt && own.Shape.Kind is ValueKind.Single or ValueKind.Double or ValueKind.Decimal)
                 throw new InvalidCastException("it is an integer or a boolean.");
         }
-        else if (!shapes.SequenceEqual(own.Alone) && !shapes.SequenceEqual(own.Bytes) && NamedTypes(serializer, value) is var named
+        else if (!own.Describes(shapes) && NamedTypes(serializer, value) is var named
             && !shapes.StartsWith(Encode(own, named, session)))
         {
             var written = TypeShape.Decode(shapes);
@@ -179,6 +235,8 @@ internal static class TypedValue
             var others = written.Skip(1).Zip(named, ShapesOf(named, session)).ToList<(TypeShape Shape, Type? Type, KnownShape Own)>();
             var changes = others.Where(other => other.Type is not null).DistinctBy(other => other.Type)
                 .ToDictionary(other => other.Type!, other => Compare(other.Shape, other.Own.Shape, form));
+            if (changes.Values.Append(change).Any(other => other.Unknown is not null))
+                Expected<T>.HasGrown = true;
             var missing = others.Find(other => other.Type is null && other.Shape.Parts[0] is { Kind: ValueKind.Composite, Detail: > 1 });
             if (missing.Shape is not null || changes.Values.Append(change).Any(other => other.Carried is not null))
                 return serializer.Deserialize<T>(new WireCarrier(serializer, changes, missing.Shape?.Name).Carry(value, change))!;
@@ -227,5 +285,7 @@ internal static class TypedValue
     {
         /// <summary>The type that a value has when it is not null.</summary>
         public static readonly Type Type = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);
+
+        public static bool HasGrown { get; set; }
     }
 }

@@ -1,4 +1,5 @@
 using Cluster.Registers.Typing;
+using Cluster.Shapes;
 using Orleans.Serialization;
 
 namespace Cluster.Sagas;
@@ -39,6 +40,8 @@ public sealed partial class SagaBuilder<TState>
     public SagaBuilder<TState> Parallel(Action<SagaStage<TState>> stage)
     {
         ArgumentNullException.ThrowIfNull(stage);
+        if (LostChange.IsAsyncVoid(stage.Method))
+            throw new ArgumentException($"Saga '{_name}': the function that lists a stage's steps cannot be async.", nameof(stage));
         stage(new SagaStage<TState>(this, _stages));
         if (!_steps.Any(step => step.Stage == _stages))
             throw new ArgumentException($"Saga '{_name}': a stage needs at least one step.", nameof(stage));

@@ -1,5 +1,6 @@
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
+using Cluster.Registers.Typing;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Running;
 
@@ -82,6 +83,17 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             _work.RecordRead(register, reply.Version);
             _read.TryAdd(register, reply);
             return registers.Value<T>(_read[register], null);
+        }
+    }
+
+    /// <summary>Buffers the write of a user's value, unless it would erase a member of the value that the transaction read.</summary>
+    public void Update<T>(string register, byte[] value, TimeSpan? timeToLive)
+    {
+        lock (_gate)
+        {
+            if (!_work.TryGetWritten(register, out _) && _read.TryGetValue(register, out var read))
+                TypedValue.CheckUpdate<T>(registers.Serializer, read.Value, register);
+            Write(register, value, timeToLive);
         }
     }
 

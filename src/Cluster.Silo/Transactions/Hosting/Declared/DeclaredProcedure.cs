@@ -58,7 +58,12 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         public T Read<T>(DeclaredState<T> named) =>
             state.Read(ItemOf(named)) is { } bytes ? TypedValue.Read<T>(serializer, bytes) : TransactionalState<T>.Initial();
 
-        public void Write<T>(DeclaredState<T> named, T value) =>
-            state.Write(ItemOf(named), TransactionalState<T>.Check(TypedValue.Write(serializer, value), named.Name));
+        public void Write<T>(DeclaredState<T> named, T value)
+        {
+            var (item, bytes) = (ItemOf(named), TransactionalState<T>.Check(TypedValue.Write(serializer, value), named.Name));
+            if (value is not null)
+                TypedValue.CheckUpdate<T>(serializer, state.Read(item), named.Name);
+            state.Write(item, bytes);
+        }
     }
 }
