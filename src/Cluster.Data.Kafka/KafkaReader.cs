@@ -21,6 +21,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     private readonly TopicPartition _partition;
     private readonly string _brokers;
     private readonly string _group;
+    private readonly KafkaLog _log;
     private readonly TimeProvider _time;
     private long _next;
     private bool _isAtEnd;
@@ -33,10 +34,11 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     private volatile string? _failure;
 
     public KafkaReader(
-        KafkaClients clients, IReadOnlyDictionary<string, string> settings, string brokers, TopicPartitionOffset first, TimeProvider time)
+        KafkaClients clients, IReadOnlyDictionary<string, string> settings, string brokers, TopicPartitionOffset first, KafkaLog log,
+        TimeProvider time)
     {
         (_partition, _next, _brokers, _group) = (first.TopicPartition, first.Offset, brokers, KafkaClients.GroupOf(settings));
-        (_time, _probed) = (time, time.GetTimestamp());
+        (_log, _time, _probed) = (log, time, time.GetTimestamp());
         _confirmedAt = _probed;
         _consumer = clients.Consumer(settings, cause => _failure = cause);
         _consumer.Assign(first);
@@ -46,13 +48,26 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
 
     public string Position => _next.ToString(CultureInfo.InvariantCulture);
 
+    public string Origin => _log.Origin;
+
+    public bool NeedsSkip => _log.NewId is not null;
+
     public string? Waiting { get; private set; }
 
     public DeadLetter? Bad { get; private set; }
 
     public string Title => $"{_partition.Topic}, partition {_partition.Partition.Value}";
 
-    public void PassBad() => (_next, Bad) = (_next + 1, null);
+    public void PassBad()
+    {
+        (_next, Bad) = (NeedsSkip ? Offset.Beginning.Value : _next + 1, null);
+        if (NeedsSkip)
+        {
+            _log.AcceptNewId();
+            _consumer.Assign(new TopicPartitionOffset(_partition, Offset.Beginning));
+            (_isAtEnd, _end) = (false, null);
+        }
+    }
 
     public string PlaceOf(int index) => $"{Title}, offset {_offsets[index]}";
 
@@ -63,11 +78,21 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         return _time.GetElapsedTime(_confirmedAt);
     }
 
-    public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
+    public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
         _offsets.Clear();
+        var mayRead = Bad is null && await _log.CheckIdAsync().ConfigureAwait(false);
+        if (_log.NewId is { } id)
+        {
+            // All partitions report the same event, so one skip passes them all.
+            Bad = new(
+                "a gap in the messages", $"{_partition.Topic}, topic ID {id}",
+                "The topic was deleted and created again. Messages of the old one may be missing. "
+                + "Skipping this event reads the new topic from its beginning.");
+        }
+
         var count = 0;
-        for (var bytes = 0; Bad is null && count < limit && bytes < MaxBytes && Consume() is { } result; count++)
+        for (var bytes = 0; mayRead && Bad is null && count < limit && bytes < MaxBytes && Consume() is { } result; count++)
         {
             (_isAtEnd, _failure) = (result.IsPartitionEOF, null);
 
@@ -82,7 +107,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         }
 
         Waiting = count == 0 && Bad is null ? FindReasonToWait() : null;
-        return new(!_isAtEnd && Waiting is null);
+        return !_isAtEnd && Waiting is null;
     }
 
     public async ValueTask DisposeAsync()
@@ -90,6 +115,15 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         await _probe.ConfigureAwait(false);
         _consumer.Dispose();
     }
+
+    /// <summary>A producer with a schema registry writes a zero and the schema's four-byte ID before each value.</summary>
+    private static byte[] JsonOf(byte[] value) => value switch
+    {
+        [0, _, _, _, _, (byte)'{' or (byte)'[', ..] => value[5..],
+        [0, _, _, _, _, ..] => throw new JsonException(
+            "It has a schema registry's header, and no JSON object after it. Avro and Protobuf are not supported: copy the topic as JSON."),
+        _ => value,
+    };
 
     private void ProbeIfDue()
     {
@@ -127,7 +161,17 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         try
         {
-            return _consumer.Consume(TimeSpan.Zero);
+            var result = _consumer.Consume(TimeSpan.Zero);
+            if (result?.Message is null || _log.TryAccept(_consumer, result))
+                return result;
+
+            _isAtEnd = false;
+            return null;
+        }
+        catch (ConsumeException e) when (e.Message.Contains("truncation", StringComparison.OrdinalIgnoreCase))
+        {
+            throw new ClusterException($"Kafka has truncated {Title} before offset {_next}, and lost messages that the stream has read. "
+                + $"To continue with those that replace them, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
         }
         catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
         {
@@ -145,9 +189,9 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         try
         {
-            var item = Parse is not null ? Parse(value)
+            var item = Parse is not null ? Parse(JsonOf(value))
                 : typeof(T) == typeof(string) ? Encoding.UTF8.GetString(value)
-                : _record.Parse(value);
+                : _record.Parse(JsonOf(value));
             events.Add((T)(item ?? throw new JsonException("It is null.")));
             _offsets.Add(offset);
         }

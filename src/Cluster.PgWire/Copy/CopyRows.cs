@@ -30,10 +30,13 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
         {
             Number++;
             var row = copy.IsBinary ? ReadBinary() : ReadLine();
+            if (row is not null && Number == 1 && copy is { HasHeader: true, IsBinary: false })
+                continue;
+
             if (row is null ? data.Position < length : row.Count != types.Count)
                 throw Malformed(row is null ? "Data follows the end marker." : $"It has {row.Count} values for {types.Count} columns.");
 
-            if (row is not null && (Number > 1 || copy.IsBinary || !copy.HasHeader))
+            if (row is not null)
                 yield return row;
         }
     }

@@ -11,6 +11,8 @@ internal sealed class ByteReader(ReadOnlyMemory<byte> bytes)
 
     public int Remaining => _rest.Length;
 
+    public ReadOnlyMemory<byte> Rest => _rest;
+
     public ReadOnlyMemory<byte> Bytes(int count)
     {
         if ((uint)count > Remaining)

@@ -31,7 +31,7 @@ internal sealed partial class Session
     public async Task RunAsync(Stream input, int maxMessageBytes, CancellationToken cancellationToken)
     {
         await ReadyAsync(cancellationToken);
-        _receive = () => ClientMessage.ReadAsync(input, maxMessageBytes, cancellationToken);
+        _receive = ClientMessage.ReaderOf(input, maxMessageBytes, cancellationToken);
         while (await _receive() is (not 'X' and var type, var body))
         {
             // The rest of a COPY that has failed.
@@ -159,8 +159,10 @@ internal sealed partial class Session
         if (values.Count != statement.Types.Count)
             throw ByteReader.Malformed($"it has {values.Count} parameters, and the statement needs {statement.Types.Count}");
 
-        if (statement.Types.Where((type, i) => type is null && values[i] is not null && formats.IsBinary(i)).Any())
-            await _runner.InferTypesAsync(statement, cancellationToken);
+        var binary = values.Index().Where(one => one.Item is not null && statement.Types[one.Index] is null && formats.IsBinary(one.Index))
+            .ToDictionary(one => one.Index, one => one.Item!.Rest);
+        if (binary.Count > 0)
+            await _runner.InferBinaryTypesAsync(statement, binary, cancellationToken);
 
         var parameters = statement.Types.Select((type, i) => Parameter.Of(i, type, values[i] switch
         {
@@ -191,6 +193,7 @@ internal sealed partial class Session
         statement.Described = HasRows(statement)
             ? OwnRows(statement)?.Columns ?? await _runner.DescribeAsync(statement, cancellationToken)
             : null;
+        statement.HasReportedTypes = true;
         _writer.Begin('t').Int16(statement.Types.Count);
         statement.Types.ForEach(type => _writer.Int32((type ?? PgType.Text).Oid));
         _writer.End();

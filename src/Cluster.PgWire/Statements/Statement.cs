@@ -16,6 +16,9 @@ internal sealed class Statement(string source, int start, int end)
     /// <summary>The types of the parameters; null where the context decides.</summary>
     public List<PgType?> Types { get; } = [];
 
+    /// <summary>Whether the client was told the types of the parameters. It then sends an untyped one as text.</summary>
+    public bool HasReportedTypes { get; set; }
+
     /// <summary>The columns last described to the client, which uses them to decode rows until its next Describe.</summary>
     public IReadOnlyList<PgColumn>? Described { get; set; }
 

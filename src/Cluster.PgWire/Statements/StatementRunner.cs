@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 
 namespace Cluster.PgWire;
 
@@ -51,6 +53,37 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         IsPostgres && statement.Types.Contains(null) && statement.Keyword is not ("declare" or "copy")
             ? RunAsync(stop => TranslateAsync(statement, null, stop), cancellationToken)
             : Task.CompletedTask;
+
+    /// <summary>
+    /// Finds the types of untyped parameters that were sent as binary, as node-postgres sends a Buffer. In DuckDB's SQL they are text,
+    /// unless that would change their bytes and PostgreSQL's rules make them <c>bytea</c>.
+    /// </summary>
+    public async Task InferBinaryTypesAsync(Statement statement, Dictionary<int, ReadOnlyMemory<byte>> values, CancellationToken stop)
+    {
+        await InferTypesAsync(statement, stop);
+        var doubtful = values.Where(one => !Ascii.IsValid(one.Value.Span) || one.Value.Span.ContainsAny((byte)0, (byte)'\\'));
+        if (IsPostgres || statement.HasReportedTypes || !doubtful.Any())
+            return;
+
+        var probe = statement.Part(statement.Text);
+        try
+        {
+            await RunAsync(token => TranslateAsync(probe, null, token, always: true), stop);
+        }
+        catch (PgException e) when (!e.IsFatal && e.State != SqlState.Canceled)
+        {
+            // The statement is not in PostgreSQL's SQL, so the types stay unknown. Running it reports any other error.
+        }
+
+        foreach (var (index, value) in doubtful)
+        {
+            // As text for a BLOB, \x41 would become one byte.
+            if (probe.Types[index] is null && (!Utf8.IsValid(value.Span) || value.Span.IndexOf(@"\x"u8) >= 0))
+                throw new PgException(SqlState.UnclearType, $"Parameter {index + 1} has no type. Add ::bytea or ::text after it.");
+
+            statement.Types[index] = probe.Types[index] is { Name: "bytea" } bytes ? bytes : null;
+        }
+    }
 
     public Task<IReadOnlyList<PgColumn>> DescribeAsync(Statement statement, CancellationToken cancellationToken) => RunAsync(
         async stop => (await TranslateAsync(statement, null, stop))?.Columns
@@ -111,10 +144,11 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     }
 
     /// <summary>Returns null for a statement that runs in DuckDB's SQL, or as a query of the catalog.</summary>
-    private async Task<Translation?> TranslateAsync(Statement statement, List<Parameter>? values, CancellationToken stop)
+    private async Task<Translation?> TranslateAsync(
+        Statement statement, List<Parameter>? values, CancellationToken stop, bool always = false)
     {
         var sources = new Dictionary<string, List<(string Name, string Type)>>();
-        while (IsPostgres)
+        while (IsPostgres || always)
         {
             var translator = new Translator(statement, values, sources, login);
             try

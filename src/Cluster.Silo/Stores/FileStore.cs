@@ -107,6 +107,16 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         WriteAsync(key, () => driver.PutAsync(key, content, overwrite: true, cancellationToken), cancellationToken);
 
+    /// <summary>
+    /// Replaces a file's content, and returns whether the file has kept its time. That time gains a microsecond, so that the version
+    /// differs even if the length does not.
+    /// </summary>
+    public Task<bool> OverwriteAsync(StoredFile file, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) => WriteAsync(
+        file.Key,
+        async () => await driver.PutAsync(file.Key, content, overwrite: true, cancellationToken).ConfigureAwait(false)
+            && driver.TrySetModified(file.Key, file.Modified.AddMicroseconds(1)),
+        cancellationToken);
+
     public async Task<StoredFile> PutFileAsync(string key, string localPath, CancellationToken cancellationToken)
     {
         using var source = File.OpenRead(localPath);

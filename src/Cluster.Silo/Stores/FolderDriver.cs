@@ -59,6 +59,12 @@ internal sealed class FolderDriver : IStoreDriver
         },
         cancellationToken);
 
+    public bool TrySetModified(string key, DateTimeOffset time)
+    {
+        File.SetLastWriteTimeUtc(PathOf(key), time.UtcDateTime);
+        return true;
+    }
+
     public Task DeleteAsync(string key, CancellationToken cancellationToken) => Task.Run(
         () => AtomicFile.Delete(PathOf(key), key.StartsWith($"{StoreKeys.Reserved}/", StringComparison.Ordinal) ? _staging : _root),
         cancellationToken);

@@ -31,6 +31,9 @@ internal interface IStoreDriver
     /// <summary>Writes a file atomically. Returns false if the file exists and <paramref name="overwrite"/> is false.</summary>
     Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, bool overwrite, CancellationToken cancellationToken);
 
+    /// <summary>Sets a file's modification time. Returns false if the store cannot, as most cannot.</summary>
+    bool TrySetModified(string key, DateTimeOffset time) => false;
+
     Task DeleteAsync(string key, CancellationToken cancellationToken);
 
     /// <summary>Deletes a folder and its subfolders if they have no files. In most stores, a folder vanishes with its last file.</summary>

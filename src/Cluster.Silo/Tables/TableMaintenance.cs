@@ -18,8 +18,8 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     /// <param name="name">The table.</param>
     /// <param name="retention">How long removed files are kept. The default and maximum is the table's setting, or 7 days.</param>
     /// <param name="cancellationToken">Stops deleting.</param>
-    /// <returns>What was deleted, and how many data files remain that the log does not list.</returns>
-    public async Task<(int Files, long Bytes, int Unlisted)> VacuumAsync(
+    /// <returns>What was deleted, how many data files remain that the log does not list, and a warning or null.</returns>
+    public async Task<(int Files, long Bytes, int Unlisted, string? Warning)> VacuumAsync(
         string name, TimeSpan? retention, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
@@ -35,7 +35,8 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
         var knownNames = NamesIn(state);
-        var erased = retention is null ? [] : await log.EraseAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
+        var (erased, warning) =
+            retention is null ? ([], null) : await log.EraseAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
         var unused = folder.DataFiles.Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
         var unlisted = folder.DataFiles.Except(unused).Count(file => !knownNames.Contains(Path.GetFileName(file.Key)));
         await folder.DeleteAsync(unused, cancellationToken);
@@ -54,7 +55,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
             unused.Add(file);
         }
 
-        return (unused.Count, unused.Sum(file => file.Length), unlisted);
+        return (unused.Count, unused.Sum(file => file.Length), unlisted, warning);
 
         bool IsExpired(StoredFile file) => state.Tombstones.GetValueOrDefault(folder.PathOf(file))?.DeletionTimestamp is { } removed
             ? removed <= removedBy

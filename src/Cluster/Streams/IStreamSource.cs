@@ -20,6 +20,10 @@ internal interface IStreamSource<T>
 
     /// <summary>Opens a part at a <see cref="IStreamReader{T}.Position"/>, or at its beginning if the position is null.</summary>
     ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken);
+
+    /// <summary>Opens a part at a position and the <see cref="IStreamReader{T}.Origin"/> that was stored with it.</summary>
+    ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, string? origin, CancellationToken cancellationToken) =>
+        OpenAsync(part, position, cancellationToken);
 }
 
 /// <summary>Reads one part of a source.</summary>
@@ -27,6 +31,11 @@ internal interface IStreamReader<T> : IAsyncDisposable
 {
     /// <summary>The position after the last event that <see cref="ReadAsync"/> returned. Another reader can resume from it.</summary>
     string Position { get; }
+
+    /// <summary>
+    /// Identifies the log that <see cref="Position"/> is in, or null. It is stored beside the position, where earlier releases ignore it.
+    /// </summary>
+    string? Origin => null;
 
     /// <summary>Completes when there may be new events. Null if the reader must be polled.</summary>
     Task? Arrival => null;

@@ -7,4 +7,18 @@ client.connect().then(async () => {
         ["SELECT $1::jsonb, $2 = '\\xff5c'::bytea", { a: 1 }, Buffer.from([255, 92])],
     ]) console.log(JSON.stringify((await client.query(text, values)).rows));
     await client.end();
+
+    // With another database name, Cluster has DuckDB's SQL. There, too, a Buffer is bytes.
+    const other = new (require('pg').Client)(process.argv[2].replace(/postgresql$/, 'postgres'));
+    await other.connect();
+    await other.query('CREATE TABLE buffers (data bytea)');
+    try {
+        for (const bytes of [Buffer.from([255, 0]), Buffer.from('\\x41'), Buffer.from('é'), Buffer.from('a')])
+            await other.query('INSERT INTO buffers VALUES ($1)', [bytes]);
+        const found = await other.query('SELECT data FROM buffers WHERE data <> $1 ORDER BY data', [Buffer.from('é')]);
+        console.log(JSON.stringify(found.rows));
+    } finally {
+        await other.query('DROP TABLE buffers');
+        await other.end();
+    }
 });

@@ -5,6 +5,7 @@ from decimal import Decimal
 
 import adbc_driver_postgresql.dbapi as adbc
 import asyncpg
+import pyarrow as pa
 
 
 async def main():
@@ -29,3 +30,13 @@ asyncio.run(main())
 with adbc.connect(sys.argv[1]) as connection, connection.cursor() as cursor:
     cursor.execute("SELECT * FROM goods ORDER BY id")
     print(cursor.fetch_arrow_table().to_pylist())
+
+# The driver sends this batch of 10 MB as one message.
+batch = pa.record_batch({"id": range(100_000), "note": [f"{number:0100}" for number in range(100_000)]})
+with adbc.connect(sys.argv[1], autocommit=True) as connection, connection.cursor() as cursor:
+    try:
+        print(cursor.adbc_ingest("ingested", batch), cursor.adbc_ingest("ingested", batch[:2], mode="append"))
+        cursor.execute("SELECT count(*), count(DISTINCT note), max(note) FROM ingested WHERE note::bigint = id")
+        print(cursor.fetchall())
+    finally:
+        cursor.execute("DROP TABLE IF EXISTS ingested")

@@ -194,6 +194,9 @@ def check_copy():
         both(lambda connection: load(connection, data))
     for data, columns in (b"", ""), (b"8\t\\303\\xbc\\q\\\n\r\n\\.\r\n", "(id, note)"), (b"\\N\n\n", "(note)"):
         both(lambda connection: load(connection, data, columns))
+    options = "with csv header"
+    both(lambda connection: load(connection, b'"Sales,\nof May"\n9,x\n', "(id, note)"))
+    options = ""
     for data in b"9\n1.5\n", b"9\n1\t2\n", b"\xff\n":
         try:
             assert not load(OURS, data, "(id)")

@@ -163,6 +163,16 @@ public sealed class PgServerTests
     }
 
     [Fact]
+    public async Task CopyData_AboveTheLimitOfMessages_IsLoaded_OrSkippedAfterAnError()
+    {
+        using var client = await LogInAsync(_server);
+        var rows = Message('d', Enumerable.Repeat("1234567\n"u8.ToArray(), 600_000).SelectMany(row => row).ToArray());
+
+        Assert.Equal("GCZ", await client.AskAsync(Message('Q', "copy t (x) from stdin"), rows, Message('c')));
+        Assert.Equal("TDDDCZ", await client.AskAsync(rows, Message('c'), Message('Q', "select")));
+    }
+
+    [Fact]
     public async Task StatementsAndPortals_BeyondTheirLimits_AreRefused()
     {
         using var client = await LogInAsync(_server);

@@ -1,4 +1,5 @@
 using Cluster.Streams;
+using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -8,6 +9,8 @@ namespace Cluster.Tests.Streams;
 [Collection(nameof(StreamSilos))]
 public sealed class KafkaTests(StreamSilos cluster)
 {
+    private static readonly string[] Recreated = ["recreated_sql", "recreated_typed"];
+
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
     [LongFact]
@@ -41,6 +44,43 @@ public sealed class KafkaTests(StreamSilos cluster)
         static StreamOutputs Outputs(EventStream<string> shops) =>
             shops.ToView("from_kafka")
                 .And(shops.Select(shop => new Takings(shop, 1)).To(new KafkaOutput<Takings>("kafka", "shops", Key: "shop")));
+    }
+
+    [LongFact]
+    public async Task Topic_RecreatedAndRefilledDuringAStop_IsAGap_AndIsReadWholeAfterOneSkip()
+    {
+        using var kafka = new MockKafka(("numbers", 2));
+        using var folder = new TemporaryFolder();
+        var sql = cluster.Client.Sql;
+        cluster.Connect("recreated", kafka.Address);
+        await ProduceAsync(1);
+        await sql.RunAsync($"CREATE STREAM recreated_sql DEAD LETTERS INTO '{folder.Path}/bad.jsonl' "
+            + "AS SELECT sum(price) AS total FROM follow_kafka('recreated', 'numbers')");
+        var outputs = cluster.Streams.From(new KafkaTopic<Purchase>("recreated", "numbers"))
+            .GroupBy(sale => sale.Shop).Select(shop => new Takings(shop.Key, shop.Sum(sale => sale.Price))).ToView("recreated_typed");
+        await outputs.StartAsync("recreated_typed", Ended);
+        await ShowsAsync(2);
+        await EachAsync("STOP");
+
+        kafka.Recreate("numbers", 2);
+        await ProduceAsync(10, 100);
+        await sql.RunAsync("ALTER STREAM recreated_sql START");
+        await outputs.StartAsync("recreated_typed", Ended);
+        foreach (var name in Recreated)
+            await Eventually.GivesAsync(() => cluster.Streams.Get(name).GetStatusAsync(Ended), status => status.HeldAt is not null);
+
+        await ShowsAsync(2);
+        await EachAsync("SKIP");
+        await ShowsAsync(222);
+        await Task.WhenAll(Recreated.Select(name => sql.RunAsync($"DROP STREAM {name}")));
+
+        Task EachAsync(string action) => Task.WhenAll(Recreated.Select(name => sql.RunAsync($"ALTER STREAM {name} {action}")));
+
+        Task ShowsAsync(int total) => Task.WhenAll(
+            sql.BecomesAsync("FROM recreated_sql", $"{total}"), cluster.ShowsAsync("recreated_typed", new Takings("a", total)));
+
+        Task ProduceAsync(params int[] prices) => Task.WhenAll(Enumerable.Range(0, 2).Select(partition =>
+            kafka.ProduceAllAsync("numbers", partition, [.. prices.Select(price => $$"""{"shop":"a","price":{{price}}}""")])));
     }
 
     [LongFact]

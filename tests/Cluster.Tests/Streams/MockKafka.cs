@@ -32,6 +32,7 @@ internal sealed class MockKafka : IDisposable
     {
         var native = typeof(Handle).GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic)!;
         _cluster = ClusterOf((SafeHandle)native.GetValue(_host.Handle)!);
+        SetController(_cluster, 1);
         Assert.All(topics, topic => Assert.Equal(0, CreateTopic(_cluster, Encoding.UTF8.GetBytes($"{topic.Name}\0"), topic.Partitions, 1)));
         Address = Describe().Brokers.Select(one => $"{one.Host}:{one.Port}").Single();
     }
@@ -53,6 +54,14 @@ internal sealed class MockKafka : IDisposable
 
     public Task ProduceAsync(string topic, int partition, string? value) =>
         _host.ProduceAsync(new TopicPartition(topic, partition), new() { Value = value });
+
+    /// <summary>Uses a new producer, which knows nothing of earlier topics and leaders.</summary>
+    public async Task ProduceAllAsync(string topic, int partition, params string[] values)
+    {
+        using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = Address }).Build();
+        foreach (var value in values)
+            await producer.ProduceAsync(new TopicPartition(topic, partition), new() { Value = value });
+    }
 
     /// <summary>All messages of a topic.</summary>
     public List<ConsumeResult<string, string>> Read(string topic)
@@ -81,6 +90,16 @@ internal sealed class MockKafka : IDisposable
         return relay;
     }
 
+    public void Recreate(string topic, int partitions)
+    {
+        Assert.Equal(0, DeleteTopic(_cluster, Encoding.UTF8.GetBytes($"{topic}\0")));
+        Assert.Equal(0, CreateTopic(_cluster, Encoding.UTF8.GetBytes($"{topic}\0"), partitions, 1));
+    }
+
+    /// <summary>Begins a new leader epoch.</summary>
+    public void ElectLeader(string topic, int partition) =>
+        Assert.Equal(0, SetLeader(_cluster, Encoding.UTF8.GetBytes($"{topic}\0"), partition, 1));
+
     /// <summary>Delays all responses.</summary>
     public void Delay(TimeSpan delay) => Assert.Equal(0, SetRoundTrip(_cluster, 1, (int)delay.TotalMilliseconds));
 
@@ -97,6 +116,15 @@ internal sealed class MockKafka : IDisposable
 
     [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_create")]
     private static extern int CreateTopic(nint cluster, byte[] topic, int partitions, int replicas);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_set_controller_id")]
+    private static extern void SetController(nint cluster, int broker);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_delete")]
+    private static extern int DeleteTopic(nint cluster, byte[] topic);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_partition_set_leader")]
+    private static extern int SetLeader(nint cluster, byte[] topic, int partition, int broker);
 
     [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_host_port")]
     private static extern void Advertise(nint cluster, int broker, byte[] host, int port);

@@ -92,6 +92,23 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         Assert.Equal([1, 3], await IdsAsync(silos));
     }
 
+    [LongTheory]
+    [InlineData("Serializable", false)]
+    [InlineData("writeSerializable", true)]
+    public async Task Change_BesideAnAppend_CommitsOnlyIfTheIsolationLevelAllows(string level, bool commits)
+    {
+        await Python.SkipWithoutAsync("deltalake");
+        await RefereeAsync(silos, "create_with_checkpoint", new Dictionary<string, string> { ["delta.isolationLevel"] = level });
+        await silos.Catalog.AttachAsync(Name, TableWrites.ManagedRoot + Name, replace: false, Name, Token);
+        var read = await silos.ReadAsync(Name);
+        var edit = new TableEdit(Name, read, TableSilos.NewId(), silos.Get<DeltaTables>(), TimeProvider.System);
+        edit.Removed.Add(read.Files[0].Path);
+
+        await silos.WriteAsync(Name, WriteMode.Append, [new Visit(4)]);
+
+        Assert.Equal(commits, await edit.TryCommitAsync("DELETE", _ => true, readsTables: true, Token) is not null);
+    }
+
     private async Task ReadHistoryAsync(TableSilos cluster)
     {
         var versions = (await RefereeAsync(cluster, "history")).Deserialize<string[][]>()!;

@@ -26,7 +26,6 @@ public sealed class DeltaLogTests(TableSilos silos) : TableTest
     [InlineData("\"minWriterVersion\":2", "\"minWriterVersion\":4", "writer version 4")]
     [InlineData("\"minWriterVersion\":2", "\"minWriterVersion\":7,\"writerFeatures\":[\"rowTracking\"]", "rowTracking")]
     [InlineData("\"configuration\":{", "\"configuration\":{\"delta.appendOnly\":\"true\",", "delta.appendOnly")]
-    [InlineData("\"configuration\":{", "\"configuration\":{\"delta.columnMapping.mode\":\"name\",", "column mapping")]
     [InlineData("{}}]}", "{\\\"delta.invariants\\\":1}}]}", "invariants")]
     [InlineData("integer", "variant", "variant")]
     public async Task Replace_TableWithAnUnsupportedRule_IsRefusedByName(string text, string replacement, string reason)
@@ -38,6 +37,21 @@ public sealed class DeltaLogTests(TableSilos silos) : TableTest
         await File.WriteAllTextAsync(CommitPath(0), commit.Replace(text, replacement, StringComparison.Ordinal), Token);
 
         await AssertRefusedAsync(reason, () => silos.WriteAsync(Name, WriteMode.Replace, [2]));
+    }
+
+    [Fact]
+    public async Task MappingMode_WithoutItsFeature_IsIgnored()
+    {
+        await silos.WriteAsync(Name, WriteMode.Create, [1]);
+        var commit = (await File.ReadAllTextAsync(CommitPath(0), Token))
+            .Replace("\"configuration\":{", "\"configuration\":{\"delta.columnMapping.mode\":\"name\",", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(CommitPath(0), commit, Token);
+
+        await silos.WriteAsync(Name, WriteMode.Append, [2]);
+        Assert.Equal(2, (await silos.ReadAsync(Name)).Rows);
+
+        await File.WriteAllTextAsync(CommitPath(2), """{"protocol":{"minReaderVersion":2,"minWriterVersion":5}}""", Token);
+        await AssertRefusedAsync("column mapping", () => silos.ReadAsync(Name));
     }
 
     [Fact]

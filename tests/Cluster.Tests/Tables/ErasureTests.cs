@@ -37,6 +37,46 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
         Assert.Equal("[1, 3, 4]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
     }
 
+    [LongFact]
+    public async Task DeletedValue_InACheckpointsStruct_IsErased_AndCommitsKeepTheirTimes()
+    {
+        await DeleteFromForeignTableAsync(("checkpoint.writeStatsAsStruct", "true"), ("checkpoint.writeStatsAsJson", "false"));
+        Assert.Equal(3, (await FilesWithTheSecretAsync()).Count);
+
+        var result = await silos.Client.Sql.ExecuteAsync(SqlQuery.FromText($"VACUUM {Name} RETAIN 0 HOURS"), Token);
+
+        Assert.Empty(result.Warnings);
+        Assert.Empty(await FilesWithTheSecretAsync());
+        Assert.Equal("[2, 3]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
+        Assert.Equal("1", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "version_minutes_ago", 90)}");
+        Assert.InRange(File.GetLastWriteTimeUtc($"{silos.UrlOf(Name)}/_delta_log/{0:D20}.json"), default, DateTime.UtcNow.AddHours(-2));
+    }
+
+    [LongFact]
+    public async Task Log_OfATableThatAsksToKeepIt_IsNeitherDeletedNorOverwritten()
+    {
+        await DeleteFromForeignTableAsync(("enableExpiredLogCleanup", "false"));
+        var before = Log();
+
+        var result = await silos.Client.Sql.ExecuteAsync(SqlQuery.FromText($"VACUUM {Name} RETAIN 0 HOURS"), Token);
+        await silos.Create<TableMaintenance>(new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(400))).VacuumAsync(Name, null, Token);
+
+        Assert.Equal(before, Log());
+        Assert.Equal(2, Directory.GetFiles(silos.UrlOf(Name), "*.parquet").Length);
+        Assert.Contains("delta.enableExpiredLogCleanup", Assert.Single(result.Warnings), StringComparison.Ordinal);
+
+        string[] Log() => [.. Directory.GetFiles($"{silos.UrlOf(Name)}/_delta_log").Order(StringComparer.Ordinal).Select(File.ReadAllText)];
+    }
+
+    private async Task DeleteFromForeignTableAsync(params (string Name, string Value)[] settings)
+    {
+        await Python.SkipWithoutAsync("deltalake");
+        await DeltaLakeTests.RunRefereeAsync(
+            silos, Name, "create_with_checkpoint", settings.ToDictionary(setting => $"delta.{setting.Name}", setting => setting.Value));
+        await silos.Catalog.AttachAsync(Name, TableWrites.ManagedRoot + Name, replace: false, Name, Token);
+        await silos.Client.Sql.ExecuteAsync(SqlQuery.FromText($"DELETE FROM {Name} WHERE Id = 1"), Token);
+    }
+
     private async Task<List<string>> FilesWithTheSecretAsync()
     {
         using var duck = new DuckDB.NET.Data.DuckDBConnection("DataSource=:memory:");

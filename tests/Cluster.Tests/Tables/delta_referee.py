@@ -2,7 +2,7 @@
 import json
 import os
 import sys
-from datetime import date, datetime
+from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 
 import polars as pl
@@ -77,6 +77,21 @@ def append(numbers):
 def create_write_serializable(_):
     """deltalake 1.5 ignores the level if it begins with a capital letter."""
     write_deltalake(URL, pa.table({"Id": [1, 2], "Shop": ["a", "b"]}), configuration={"delta.isolationLevel": "writeSerializable"})
+
+
+def create_with_checkpoint(settings):
+    """Version 0 has an address, and version 2 a checkpoint. Each commit is an hour younger than the one before."""
+    for number, shop in enumerate(["zoe@example.org", "a", "b"], 1):
+        write_deltalake(URL, pa.table({"Id": [number], "Shop": [shop]}), mode="append", configuration=settings)
+        time = datetime.now().timestamp() - 3600 * (4 - number)
+        os.utime(f"{URL}/_delta_log/{number - 1:020}.json", (time, time))
+    table().create_checkpoint()
+
+
+def version_minutes_ago(minutes):
+    found = table()
+    found.load_as_version(datetime.now(timezone.utc) - timedelta(minutes=int(minutes)))
+    return found.version()
 
 
 def delete_from_first_version(condition):

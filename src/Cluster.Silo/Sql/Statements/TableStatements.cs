@@ -49,7 +49,10 @@ internal sealed class TableStatements(
     public async Task<SqlStatementResult> VacuumAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
     {
         names.CheckAccess(vacuum.Name, (await catalog.FindAsync(vacuum.Name, stop).ConfigureAwait(false))?.Location, attempt);
-        var (files, bytes, unlisted) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        var (files, bytes, unlisted, warning) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        if (warning is not null)
+            attempt.Warnings.Add(warning);
+
         if (vacuum.Retention is not null && unlisted > 0)
         {
             attempt.Warnings.Add($"Kept {Count(unlisted, "data file")} that a running write or a stream's recent version may need. "

@@ -64,6 +64,24 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
         return wider.Written.ToArray();
     }
 
+    /// <summary>Returns the names of the decimals that have gained digits.</summary>
+    /// <exception cref="TableException">The copy's values may not be those of its source.</exception>
+    private static List<string> FindWidened(string name, TableLayout earlier, TableLayout layout)
+    {
+        var retyped = earlier.Columns.Zip(layout.Columns).Where(pair => pair.First.Type != pair.Second.Type).ToList();
+        foreach (var (old, column) in retyped)
+        {
+            var mayBeRounded = !earlier.FollowsDigits && TextTable.DigitsOf(old.Type)?.Scale != TextTable.DigitsOf(column.Type)?.Scale;
+            if (mayBeRounded || !TextTable.Holds(column.Type, old.Type))
+            {
+                throw new TableException($"The column {old.Name} of {name} is {old.Type}, but its source is now {column.Type}, so values "
+                    + "may have been rounded. Drop the stream and its tables, and create the stream again.");
+            }
+        }
+
+        return retyped.ConvertAll(pair => pair.First.Name);
+    }
+
     /// <summary>Appends the key of a row's predecessor, and a string with a 1 for each value that the row takes from it.</summary>
     private static byte[] WithOrigin(byte[] row, byte[] origin)
     {
@@ -84,15 +102,17 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
         string name, TableSnapshot table, long epoch, List<RowChange<DatabaseRow>> changes, bool isPartial, CancellationToken stop)
     {
         var announced = changes.FindLast(change => change.After?.Layout is not null)?.After!.Layout;
-        var json = announced ?? table.State.Setting(LayoutSetting)
+        var stored = table.State.Setting(LayoutSetting);
+        var json = announced ?? stored
             ?? throw new TableException($"The table {name} was replaced, and is no longer a copy. Create the stream again.");
         var (layout, cleared) =
             (JsonSerializer.Deserialize<TableLayout>(json)!, changes.FindLastIndex(one => one.Kind == ChangeKind.Clear));
         var (schema, target) = (SchemaOf(layout, table.Schema.PartitionColumns), SqlText.Identifier(name));
+        var earlier = stored is null ? null : JsonSerializer.Deserialize<TableLayout>(stored);
 
         // Other columns cannot wait for the end of a transaction, because the table's files must fit them.
-        if (announced is not null && cleared < 0)
-            await CommitAsync($"{_application}-columns", stages: false, AddColumnsAsync);
+        if (cleared < 0 && earlier?.Columns.SequenceEqual(layout.Columns) != true)
+            await CommitAsync($"{_application}-columns", stages: false, ChangeColumnsAsync);
 
         await CommitAsync(_application, isPartial && (cleared < 0 || schema.IsSameAs(table.Schema)), ReplaceRowsAsync);
 
@@ -106,10 +126,11 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
             return run with { Destination = run.Destination with { Schema = schema } };
         }
 
-        async Task AddColumnsAsync(ChangeRun run)
+        async Task ChangeColumnsAsync(ChangeRun run)
         {
-            var old = run.Target.Table.Schema;
-            if (!schema.Accepts(old))
+            var (old, widened) = (run.Target.Table.Schema, FindWidened(name, earlier ?? layout, layout));
+            var kept = old.Columns.Select(column => widened.Contains(column.Name) ? schema.Find(column.Name)! : column);
+            if (!schema.Accepts(old with { Columns = [.. kept] }))
             {
                 throw new TableException(
                     $"The columns of {name} were changed here, so it cannot follow its source. Create the stream again.");
@@ -119,7 +140,7 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
                 .Select(column => $", {SqlText.Quoted(column.Default!)}::{column.Type} AS {SqlText.Identifier(column.Name)}").ToList();
             var rows = $"SELECT * EXCLUDE (\"{PinnedTable.Position}\"){string.Concat(values)} FROM {ChangeTarget.Name}";
             run = Redefine(run);
-            if (values.Count > 0)
+            if (values.Count + widened.Count > 0)
                 await keyed.RunAsync(run, $"INSERT OVERWRITE {target} BY NAME {rows}", stop);
         }
 
@@ -128,6 +149,9 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, KeyedTa
             var net = new NetChanges(layout.Keys) { IsCleared = cleared >= 0 };
             foreach (var (_, before, after, _) in changes.Skip(cleared + 1).Where(change => change.After?.Layout is null))
                 net.Add(before?.Values ?? [], after is null ? [] : announced is null ? after.Values : Widen(after.Values, layout));
+
+            if (json != stored)
+                run.Edit.Configure(LayoutSetting, json);
 
             var columns = Array.ConvertAll(layout.Columns, column => schema.Find(column.Name)!);
             if (net.IsCleared)

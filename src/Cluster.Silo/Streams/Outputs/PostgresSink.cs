@@ -23,11 +23,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     private readonly IReadOnlyList<MemberInfo> _members = fields is null ? RecordShape.Of(typeof(T)).Members : [];
     private readonly PostgresEpochs _epochs = new(output);
     private readonly PostgresText _text = new();
-    private PostgresStatements? _statements;
     private Func<object, string?>[] _writers = [];
-
-    /// <summary>Whether the text of a value depends on enum labels or on fields, which can change between two epochs.</summary>
-    private bool _hasUserTypes;
 
     /// <summary>Checks the table, its columns and its unique index, without writing a row.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
@@ -48,7 +44,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
         await using var connection = await ConnectAsync(cancellationToken);
-        _statements ??= await PlanAsync(connection, cancellationToken);
+        await PlanAsync(connection, cancellationToken);
         return await _epochs.LastAsync(connection, cancellationToken);
     }
 
@@ -60,8 +56,9 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         if (items.Count + removed.Count == 0)
             return;
 
+        // Types can change between two epochs. With the old ones, the statements would round values, and delete the wrong keys.
         await using var connection = await ConnectAsync(cancellationToken);
-        _statements = _statements is null || _hasUserTypes ? await PlanAsync(connection, cancellationToken) : _statements;
+        var statements = await PlanAsync(connection, cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         try
         {
@@ -69,7 +66,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
             {
                 // A deferred constraint would fail at the commit, where no row can be blamed.
                 await connection.ExecuteAsync("SET LOCAL TIME ZONE 'UTC'; SET CONSTRAINTS ALL IMMEDIATE", [], cancellationToken);
-                await WriteAsync(transaction, _statements, items, removed, cancellationToken);
+                await WriteAsync(transaction, statements, items, removed, cancellationToken);
             }
         }
         catch (PostgresException e) when (e.SqlState is ['2' or '4', '2' or '3', ..])
@@ -167,7 +164,6 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var rowType = await PostgresType.FindAsync(connection, found, cancellationToken);
         var types = columns.Take(_members.Count).Select(column => rowType.Field(column.Name).Type).ToList();
         _writers = [.. _members.Zip(types, _text.WriterOf)];
-        _hasUserTypes = types.Exists(type => (type.Element ?? type).Category is 'E' or 'C');
         await PostgresEpochs.PrepareAsync(connection, cancellationToken);
         return new(found, columns, keys);
     }

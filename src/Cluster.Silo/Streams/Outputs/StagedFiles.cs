@@ -12,6 +12,9 @@ internal static class StagedFiles
 {
     private const string Setting = "cluster.mirror.staged";
 
+    /// <summary>The table's own retention of files, while a longer one protects the staged files.</summary>
+    private const string OwnRetention = "cluster.mirror.retention";
+
     public static bool ExistIn(TableSnapshot table) => table.State.Setting(Setting) is { Length: > 0 };
 
     /// <summary>Applies a change to the staged files, if there are any. Then stages the result, or makes it the table's.</summary>
@@ -29,6 +32,7 @@ internal static class StagedFiles
         await change(run with { Target = new(run.Target.TableName, table) { Files = before } });
         var kept = before.Where(file => !edit.Removed.Contains(file.Path)).ToList();
         edit.Configure(Setting, stages ? JsonSerializer.Serialize(kept.Concat(edit.Added)) : "");
+        ProtectFromVacuum(table.State, edit, stages);
         edit.Removed.Clear();
         if (stages)
         {
@@ -41,5 +45,20 @@ internal static class StagedFiles
 
         // A backup does not have the staged files.
         await table.LocateAsync(edit.Adopted, cancellationToken);
+    }
+
+    /// <summary>Another engine's vacuum deletes a file that no version has once it is older than the table's retention.</summary>
+    private static void ProtectFromVacuum(LogState state, TableEdit edit, bool stages)
+    {
+        if (stages && Retention.OfFiles(state) < Retention.Standard)
+        {
+            edit.Configure(OwnRetention, state.Setting(Retention.FilesSetting)!);
+            edit.Configure(Retention.FilesSetting, FormattableString.Invariant($"interval {Retention.Standard.Days} days"));
+        }
+        else if (!stages && state.Setting(OwnRetention) is { Length: > 0 } own)
+        {
+            edit.Configure(Retention.FilesSetting, own);
+            edit.Configure(OwnRetention, "");
+        }
     }
 }

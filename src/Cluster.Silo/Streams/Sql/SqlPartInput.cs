@@ -104,7 +104,7 @@ internal sealed partial class SqlPartInput(
         _blocks.Clear();
         _letters.Clear();
         using var batch = new EventBatch();
-        var reader = _reader ??= await source.OpenAsync(_name, Position?.Position, cancellationToken);
+        var reader = _reader ??= await source.OpenAsync(_name, Position?.Position, Position?.Origin, cancellationToken);
         bool hasMore;
         do
         {
@@ -114,7 +114,7 @@ internal sealed partial class SqlPartInput(
             _fitting = batch.Count == 0 ? _fitting : Math.Max(1, ReadBytes / ((batch.Length - before) / batch.Count));
         }
         while (_suspect == 0 && limit > 1 && batch.Length < BatchBytes && _letters.Count < MaxLetters
-            && (reader.Bad is { } bad ? policy.Allows(bad) && PassBad() > 0 : hasMore && batch.Count > 0));
+            && (reader.Bad is { } bad ? MayPass(reader, bad, policy) && PassBad() > 0 : hasMore && batch.Count > 0));
 
         var unreadable = _letters.Count;
         try
@@ -132,10 +132,10 @@ internal sealed partial class SqlPartInput(
         }
 
         hasMore |= reader.Bad is not null;
-        var held = reader.Bad is { } last && !policy.Allows(last) ? last : null;
+        var held = reader.Bad is { } last && !MayPass(reader, last, policy) ? last : null;
         _count = batch.Total + unreadable + (held is null ? PassBad() : 0);
         _end = held is not null && _count == 0
-            ? throw new HeldException(held)
+            ? throw new HeldException(held, reader.NeedsSkip)
             : EndOf(reader, hasMore, passed: null);
         if (held is not null)
             await DisposeAsync();

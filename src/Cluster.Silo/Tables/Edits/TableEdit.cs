@@ -8,6 +8,7 @@ namespace Cluster.Silo.Tables;
 /// <remarks>
 /// The serial order is that of Delta Lake's WriteSerializable. An edit follows the last commit that read the table, and precedes the
 /// appends after that. It conflicts if a commit before it in that order added or removed a file that its queries might have read.
+/// In a table that is set to Serializable, the order is that of the log.
 /// </remarks>
 internal sealed class TableEdit(string name, TableSnapshot read, string operationId, DeltaTables tables, TimeProvider time)
 {
@@ -135,7 +136,8 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
             if (actions.Any(action => action.Add?.DataChange == true || action.Remove?.DataChange == true))
             {
                 _hasMissedRows |= added.Concat(removed).Any(file => Removed.Contains(file.Path) || wasRead?.Invoke(file) == true);
-                if (_hasMissedRows && !(removed.Count == 0 && actions.Any(action => action.DescribesAppend)))
+                var mayComeLater = !read.State.IsSerializable && removed.Count == 0 && actions.Any(action => action.DescribesAppend);
+                if (_hasMissedRows && !mayComeLater)
                     return false;
             }
             else if (!await TryUndoCompactionAsync(removed, added, cancellationToken))

@@ -21,10 +21,10 @@ internal sealed partial class DeltaLog
     }
 
     /// <summary>
-    /// Erases the statistics of the files that were removed up to the last deletion of rows before a time. Returns their paths. A recent
-    /// commit is overwritten and not deleted, because a slow writer could create its version a second time.
+    /// Erases the statistics of the files that were removed up to the last deletion of rows before a time. Returns their paths, and
+    /// a warning or null. A recent commit is overwritten and not deleted, because a slow writer could create its version a second time.
     /// </summary>
-    public async Task<HashSet<string>> EraseAsync(
+    public async Task<(HashSet<string> Paths, string? Warning)> EraseAsync(
         IReadOnlyList<StoredFile> listed, LogState state, long removedBy, CancellationToken cancellationToken)
     {
         var (files, last, removals) = (Sort(listed).ToList(), -1L, new Dictionary<string, long>());
@@ -39,25 +39,40 @@ internal sealed partial class DeltaLog
         }
 
         var gone = removals.Where(file => file.Value <= last && !state.Files.ContainsKey(file.Key)).Select(file => file.Key).ToHashSet();
-        foreach (var derived in DerivedBefore(last + 1, gone.Count > 0 ? listed : []))
+        if (gone.Count == 0)
+            return (gone, null);
+
+        if (Retention.KeepsLog(state))
+        {
+            return (gone, $"The log's statistics can still have deleted values, because {Retention.CleanupSetting} is false. "
+                + "To erase them, remove that setting and vacuum again.");
+        }
+
+        foreach (var derived in DerivedBefore(last + 1, listed))
             await store.DeleteAsync(derived.Key, cancellationToken);
 
+        string? warning = null;
         var options = new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(files.Where(file => file.Version <= last && file.Parts == 0), options, async (file, token) =>
         {
             var bytes = await store.ReadAsync(file.File, token);
-            if (BlankStatistics(bytes, IsGone))
-                await store.PutAsync(file.File.Key, bytes, token);
+            if (BlankStatistics(bytes, IsGone) && !await store.OverwriteAsync(file.File, bytes, token))
+            {
+                warning = "Old commits were overwritten to erase deleted values, and this store has given them the present time. "
+                    + "In Spark and deltalake, read earlier versions of the table by number, and not by timestamp.";
+            }
         });
         foreach (var file in files.Where(file => file.Version < last && file.Parts > 0))
         {
+            // Another writer's checkpoint can also have statistics in a struct, which is not read, and so is not written again.
+            var hasStruct = (await store.ReadAsync(file.File, cancellationToken)).AsSpan().IndexOf("stats_parsed"u8) >= 0;
             var actions = await ReadAsync(file, cancellationToken);
             var erased = actions.Select(one => one.Add is { } add && IsGone(add.Path) ? new() { Add = add with { Stats = null } } : one);
-            if (!erased.SequenceEqual(actions))
-                await store.PutAsync(file.File.Key, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
+            if (actions.Any(one => one.Add is { } add && IsGone(add.Path) && (hasStruct || add.Stats is not null)))
+                await store.OverwriteAsync(file.File, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
         }
 
-        return gone;
+        return (gone, warning);
 
         bool IsGone(string path) => gone.Contains(Uri.UnescapeDataString(path));
     }

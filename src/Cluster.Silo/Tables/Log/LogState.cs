@@ -30,7 +30,15 @@ internal sealed record LogState
     public bool IsAppendOnly => bool.TryParse(Setting("delta.appendOnly"), out var isSet) && isSet;
 
     /// <summary>How columns are found in data files, if not by their names in the table.</summary>
-    public string? ColumnMapping => Setting("delta.columnMapping.mode")?.ToLowerInvariant() is not "none" and var mode ? mode : null;
+    public string? ColumnMapping =>
+        Setting("delta.columnMapping.mode")?.ToLowerInvariant() is not (null or "none") and var mode && MayMapColumns ? mode : null;
+
+    /// <summary>Whether an append conflicts with a concurrent change that would have read its rows.</summary>
+    public bool IsSerializable => "Serializable".Equals(Setting("delta.isolationLevel"), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The protocol decides. But if a writer has mapped columns without the feature, plain names would find nothing.</summary>
+    private bool MayMapColumns => Protocol?.MinReaderVersion == 2 || Protocol?.ReaderFeatures?.Contains("columnMapping") == true
+        || Metadata!.SchemaString?.Contains("delta.columnMapping.physicalName", StringComparison.Ordinal) == true;
 
     private long Added { get; init; }
 

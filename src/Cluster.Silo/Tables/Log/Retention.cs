@@ -8,6 +8,7 @@ internal static class Retention
 {
     public const string FilesSetting = "delta.deletedFileRetentionDuration";
     public const string LogSetting = "delta.logRetentionDuration";
+    public const string CleanupSetting = "delta.enableExpiredLogCleanup";
 
     /// <summary>Also the age below which a file that is not in the log may belong to a running write.</summary>
     public static readonly TimeSpan Standard = TimeSpan.FromDays(7);
@@ -22,7 +23,11 @@ internal static class Retention
 
     public static TimeSpan OfFiles(LogState state) => state.Setting(FilesSetting) is { } text ? Parse(text) : Standard;
 
-    public static TimeSpan OfLog(LogState state) => state.Setting(LogSetting) is { } text ? Parse(text) : TimeSpan.FromDays(30);
+    public static TimeSpan OfLog(LogState state) =>
+        KeepsLog(state) ? Forever : state.Setting(LogSetting) is { } text ? Parse(text) : TimeSpan.FromDays(30);
+
+    /// <summary>Whether the table's owner has asked to keep every commit as it is.</summary>
+    public static bool KeepsLog(LogState state) => bool.TryParse(state.Setting(CleanupSetting), out var isCleaned) && !isCleaned;
 
     public static void CheckWriteDuration(string table, TimeSpan duration)
     {

@@ -80,15 +80,19 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
         BehindSince = isAtEnd || (count > 0 && !read.HasMore) ? null : BehindSince ?? now;
         _waiting = read.Waiting is { } reason && count == 0 ? (reason, _waiting?.Since ?? now) : null;
         _failure = count > 0 || isAtEnd || (read.Waiting is not null && now - _waiting?.Since > NotableWait) ? null : _failure;
-        Position = Clocks.At(read.Position);
+        Position = Clocks.At(read.Position) with { Origin = read.Origin };
     }
 
     protected ReadEnd EndOf<T>(IStreamReader<T> reader, bool hasMore, DeadLetter? passed) => new(
         reader.Position, hasMore, reader.Waiting, reader.HasEnded, passed,
-        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero);
+        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero, reader.Origin);
+
+    protected static bool MayPass<T>(IStreamReader<T> reader, DeadLetter bad, BadEvents policy) =>
+        reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad);
 
     /// <summary>A reader's state after a read. <paramref name="Bad"/> is an event that the reader has skipped.</summary>
-    protected sealed record ReadEnd(string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness);
+    protected sealed record ReadEnd(
+        string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness, string? Origin);
 }
 
 /// <inheritdoc cref="PartInput"/>
@@ -123,10 +127,10 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
                 await DisposeAsync().ConfigureAwait(false);
 
             (source as IOwningSource)?.Number = Source;
-            _reader ??= await source.OpenAsync(_name, Position?.Position, cancellationToken).ConfigureAwait(false);
+            _reader ??= await source.OpenAsync(_name, Position?.Position, Position?.Origin, cancellationToken).ConfigureAwait(false);
             var hasMore = await _reader.ReadAsync(_read, limit, cancellationToken).ConfigureAwait(false);
             var bad = _reader.Bad;
-            _isAtBad = bad is not null && !(_reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad));
+            _isAtBad = bad is not null && !MayPass(_reader, bad, policy);
             if (_isAtBad && _read.Count == 0)
                 throw new HeldException(bad!, _reader.NeedsSkip);
 

@@ -15,6 +15,10 @@ internal sealed record PartPosition([property: Id(0)] string Position, [property
     /// <summary>All clocks of the part, separated by spaces, if it has more than one.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Clocks { get; init; }
+
+    /// <inheritdoc cref="IStreamReader{T}.Origin"/>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Origin { get; init; }
 }
 
 /// <summary>A part of a source for a silo to read.</summary>

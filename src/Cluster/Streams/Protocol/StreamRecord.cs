@@ -147,7 +147,7 @@ internal sealed record StreamRecord
         Watermark = Math.Min(Watermark, time),
         SlotWatermarks = SlotWatermarks?.ToDictionary(slot => slot.Key, slot => Math.Min(slot.Value, time)),
         Parts = Parts.ToDictionary(
-            part => part.Key, part => new PartPosition(part.Value.Position, part.Value.Clock > time ? time : part.Value.Clock)),
+            part => part.Key, part => part.Value with { Clock = part.Value.Clock > time ? time : part.Value.Clock, Clocks = null }),
     };
 
     private StoredGroups StateOf(int silo, IReadOnlyList<int> owners, EpochReport report)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
@@ -17,7 +18,12 @@ internal sealed record DatabaseRow(int Table, byte[] Values, string? Layout = nu
 internal sealed record DatabaseColumn(string Name, string Type, int Number, string? Default = null);
 
 /// <summary>The columns that are read from a table. The first <paramref name="Keys"/> of them are its primary key.</summary>
-internal sealed record TableLayout(DatabaseColumn[] Columns, int Keys);
+internal sealed record TableLayout(DatabaseColumn[] Columns, int Keys)
+{
+    /// <summary>Whether the source announces each decimal that gains digits. Release 0.4.0 did not, and its copies then rounded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FollowsDigits { get; init; }
+}
 
 /// <summary>A PostgreSQL table that a SQL stream follows.</summary>
 /// <param name="Name">Its name in SQL.</param>

@@ -32,6 +32,67 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal(["a", "b"], _events.Select(sale => sale.Shop));
     }
 
+    [Fact]
+    public async Task Message_OfASchemaRegistry_IsReadIfItIsJson()
+    {
+        await _kafka.ProduceAllAsync("sales", 0, $"\0\0\0\0\a{Sale("a")}", "\0\0\0\0\a\u0002b");
+        await using var reader = await Source("sales").OpenAsync("0", null, Ended);
+
+        await ReadUntilAsync(reader, _ => reader.Bad is not null);
+
+        Assert.Equal("a", Assert.Single(_events).Shop);
+        Assert.Contains("Avro", reader.Bad!.Error);
+    }
+
+    [Fact]
+    public async Task Topic_RecreatedWhileItIsRead_IsAGap()
+    {
+        var time = new FakeTimeProvider();
+        await using var reader = await new KafkaSource<Purchase>(new("kafka", "sales"), _kafka.Clients(), time).OpenAsync("0", null, Ended);
+        await ReadUntilAsync(reader, hasMore => !hasMore);
+
+        _kafka.Recreate("sales", 1);
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        await ReadUntilAsync(reader, _ => reader.NeedsSkip);
+        Assert.Contains("created again", reader.Bad!.Error);
+    }
+
+    [LongFact]
+    public async Task Log_AfterANewLeader_GoesOn_UnlessItWasTruncated()
+    {
+        await _kafka.ProduceAllAsync("sales", 0, Sale("a"), Sale("b"));
+        var (position, origin) = await ReadAsync(Source("sales"), null, null, count: 2);
+        _kafka.ElectLeader("sales", 0);
+        await _kafka.ProduceAllAsync("sales", 0, Sale("c"), Sale("d"), Sale("e"));
+        await ReadAsync(Source("sales"), position, origin, count: 5);
+
+        // The mock cannot truncate. This is the position after two more messages of the first leader, which the second never had.
+        var lost = origin!.Replace("\"End\":2", "\"End\":4", StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ReadAsync(Source("sales"), "4", lost, count: 6));
+        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "4", lost, count: 8);
+
+        Assert.Contains("truncated sales, partition 0", error.Message);
+        Assert.Equal("abcdecde", string.Concat(_events.Select(sale => sale.Shop)));
+    }
+
+    [Fact]
+    public async Task Position_OfAnEarlierRelease_GoesOn_AndStaysANumber()
+    {
+        await _kafka.ProduceAllAsync("sales", 0, Sale("a"), Sale("b"));
+
+        var (position, _) = await ReadAsync(Source("sales"), "1", null, count: 1);
+
+        Assert.Equal(("b", "2"), (Assert.Single(_events).Shop, position));
+    }
+
+    [Theory]
+    [InlineData("OAUTHBEARER")]
+    [InlineData("AWS_MSK_IAM")]
+    public void Login_ThatNeedsACallback_IsRefused(string mechanism) => Assert.Contains(
+        "SCRAM",
+        Assert.Throws<ClusterException>(() => Source("sales", ("security_protocol", "SASL_SSL"), ("sasl_mechanism", mechanism))).Message);
+
     [LongTheory]
     [InlineData(true)]
     [InlineData(false)]
@@ -108,8 +169,18 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal("sales", Assert.Single(_kafka.Describe().Topics).Topic);
     }
 
-    private KafkaSource<Purchase> Source(string topic) =>
-        new(new KafkaTopic<Purchase>("kafka", topic), _kafka.Clients(), TimeProvider.System);
+    private static string Sale(string shop) => $$"""{"shop":"{{shop}}","price":1}""";
+
+    private KafkaSource<Purchase> Source(string topic, params (string, string)[] settings) =>
+        new(new KafkaTopic<Purchase>("kafka", topic), _kafka.Clients(settings), TimeProvider.System);
+
+    /// <summary>Reads until the test has some events in all.</summary>
+    private async Task<(string Position, string? Origin)> ReadAsync(KafkaSource<Purchase> source, string? at, string? origin, int count)
+    {
+        await using var reader = await source.OpenAsync("0", at, origin, Ended);
+        await ReadUntilAsync(reader, _ => _events.Count >= count);
+        return (reader.Position, reader.Origin);
+    }
 
     private Task ReadUntilAsync(IStreamReader<Purchase> reader, Func<bool, bool> isDone) =>
         Eventually.GivesAsync(() => reader.ReadAsync(_events, 100, Ended).AsTask(), isDone);

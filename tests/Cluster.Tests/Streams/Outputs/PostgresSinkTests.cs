@@ -129,6 +129,20 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     }
 
     [Fact]
+    public async Task Columns_WidenedBetweenEpochs_AreNotRoundedToTheirOldTypes()
+    {
+        await ExecuteAsync("CREATE TABLE t (k numeric(5, 2) PRIMARY KEY, n real)");
+        var sink = Sink<Rate>(Output(), "k");
+        await sink.PublishAsync(1, [new(1.25m, 1)]);
+        await ExecuteAsync("ALTER TABLE t ALTER k TYPE numeric, ALTER n TYPE float8");
+
+        await sink.PublishAsync(2, [new(1.254m, 1), new(2, 0.123456789012)]);
+        await sink.ChangeAsync(3, [], [new(1.254m, 1)]);
+
+        Assert.Equal("(1.25,1) (2,0.123456789012)", await RowsAsync());
+    }
+
+    [Fact]
     public async Task RemovedKey_OutOfRange_IsIgnored_ButAReferencedRowIsNot()
     {
         await ExecuteAsync("CREATE TABLE t (k text, n smallint PRIMARY KEY); CREATE TABLE r (n smallint REFERENCES t)");
@@ -199,6 +213,8 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     private async Task<string> RowsAsync() => string.Join(' ', (await QueryAsync("SELECT t::text FROM t")).Order(StringComparer.Ordinal));
 
     private sealed record Row(string? K, int N);
+
+    private sealed record Rate(decimal K, double N);
 
     private sealed record Basket(int UserId, string? Order, string[] Tags, Row Last);
 

@@ -77,6 +77,19 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
     }
 
     [LongFact]
+    public async Task Numeric_WidenedWhileAQueryRuns_StopsTheQuery_AndIsNotRounded()
+    {
+        await ExecuteAsync("CREATE TABLE fees (id int PRIMARY KEY, fee numeric(10, 2)); INSERT INTO fees VALUES (1, 1.25)");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(fee) AS total FROM follow_postgres('shop', 'fees')");
+        await Sql.BecomesAsync($"FROM {Name}", "1.25");
+
+        await ExecuteAsync("ALTER TABLE fees ALTER fee TYPE numeric; INSERT INTO fees SELECT i, 0.006 FROM generate_series(2, 1001) i");
+
+        await Sql.ReportsAsync("fee DECIMAL(38,9)). Drop the stream and create it again");
+        Assert.Equal("1.25", await Sql.TextAsync($"FROM {Name}"));
+    }
+
+    [LongFact]
     public async Task Key_ThatTwoRowsShare_IsReported()
     {
         await ExecuteAsync("CREATE TABLE pets (id int PRIMARY KEY, kind text); INSERT INTO pets VALUES (1, 'cat'), (2, 'cat')");

@@ -1,5 +1,11 @@
+using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Tables;
+using Cluster.Streams;
 using Cluster.TestKit;
+using Cluster.Tests.Streams.Inputs;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -60,6 +66,100 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     }
 
     [LongFact]
+    public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit_OrReportsAGap()
+    {
+        const string Rows = "SELECT concat(id, ' ', price::numeric(38, 9), ' ', total, ' ', rate::numeric(38, 12)) FROM prices";
+        await ExecuteAsync("""
+            CREATE TABLE prices (id numeric(2) PRIMARY KEY, price numeric(10, 2), total numeric(6, 2), rate numeric(20, 12));
+            INSERT INTO prices VALUES (1, 1.25, 1, 0.5), (2, 2.5, 2, 0.25)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'prices')");
+        await EqualsPostgresAsync(Rows);
+
+        await ExecuteAsync("ALTER TABLE prices ALTER price TYPE numeric; INSERT INTO prices VALUES (3, 0.004, 3, 1), (4, 1.239, 4, 1)");
+        await EqualsPostgresAsync(Rows);
+
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        await ExecuteAsync("""
+            DELETE FROM prices WHERE id = 2; ALTER TABLE prices ALTER total TYPE numeric(12, 2), ALTER id TYPE numeric(5);
+            UPDATE prices SET id = 12345, total = 1234567.89 WHERE id = 1
+            """);
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+        await EqualsPostgresAsync(Rows);
+
+        await ExecuteAsync("ALTER TABLE prices ALTER rate TYPE numeric; DELETE FROM prices WHERE id = 3");
+        await SkipAsync("rate of prices is now read as DECIMAL(38,9)");
+        await EqualsPostgresAsync(Rows);
+    }
+
+    [LongFact]
+    public async Task Copy_OfAddedColumns_HasTheirWholeDefaults()
+    {
+        await ExecuteAsync("CREATE TABLE plots (id int PRIMARY KEY); INSERT INTO plots VALUES (1)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'plots')");
+        await Sql.BecomesAsync("FROM plots", "1");
+
+        await ExecuteAsync("""
+            ALTER TABLE plots ADD area box DEFAULT '(1,1),(0,0)', ADD areas box[] DEFAULT '{(1,1),(0,0);(2,2),(1,1)}',
+                ADD tags text[] DEFAULT '{"a,b",NULL}', ADD word text DEFAULT 'NULL', ADD blank text DEFAULT '', ADD absent text
+            """);
+
+        await EqualsPostgresAsync(
+            "SELECT concat_ws('|', id, area, areas, tags, word, blank, absent) FROM plots",
+            "SELECT concat_ws('|', *COLUMNS(*)) FROM plots");
+    }
+
+    [LongFact]
+    public async Task Source_AtAPositionWithoutDigits_AnnouncesItsColumns_AndHasNoGap()
+    {
+        await ExecuteAsync("CREATE TABLE costs (id int PRIMARY KEY, cost numeric(6, 2)); INSERT INTO costs VALUES (1, 1)");
+        var tables = new PostgresTables("shop", [new("costs", [], null)]);
+        await using var run = new ChangeReplay<DatabaseRow>(new PostgresTextSource(tables, Configuration, TimeProvider.System));
+        await run.CatchUpAsync();
+        var at = LogPosition.Parse(run.Reader!.Position);
+        await run.StopAsync();
+
+        // The position as 0.4.0 stored it.
+        run.Restore((at with { Mark = at.Mark! with { Decimals = null } }).Write());
+        await run.ReadSomeAsync();
+        await run.CatchUpAsync();
+        await run.StopAsync();
+        var slot = Assert.Single(await QueryAsync("SELECT slot_name FROM pg_replication_slots"));
+        await ExecuteAsync($"DROP PUBLICATION {slot}; SELECT pg_terminate_backend(active_pid, 60000) FROM pg_replication_slots");
+        await ExecuteAsync($"SELECT pg_drop_replication_slot('{slot}')");
+
+        Assert.Equal([ChangeKind.Clear, ChangeKind.Insert, ChangeKind.Insert], run.Changes.Select(change => change.Kind));
+        Assert.Contains("DECIMAL(6,2)", run.Changes[^1].After!.Layout, StringComparison.Ordinal);
+    }
+
+    [LongTheory]
+    [InlineData("DECIMAL(6,2)", false)]
+    [InlineData("DECIMAL(12,2)", false)]
+    [InlineData("DECIMAL(38,9)", true)]
+    public async Task Copy_OfAnEarlierRelease_GoesOn_UnlessItMayHaveRounded(string type, bool isRefused)
+    {
+        var services = Silos.Silos[0].Services;
+        var old = new TableLayout([new("cost", "DECIMAL(6,2)", 1)], 1);
+        var now = new TableLayout([new("cost", type, 1)], 1) { FollowsDigits = true };
+        await services.GetRequiredService<KeyedTables>().CreateAsync($"t{Name}", MirrorSink.SchemaOf(old, []), Token);
+        await using var sink =
+            ActivatorUtilities.CreateInstance<MirrorSink>(services, new MirrorOutput([$"t{Name}"]), new StreamOutput(Name, 0));
+        await sink.PublishAsync(1, [Heading(ChangeKind.Clear, old)], Token);
+
+        var error = await Record.ExceptionAsync(() => sink.PublishAsync(2, [Heading(ChangeKind.Insert, now)], Token).AsTask());
+
+        Assert.True(isRefused ? error?.Message.Contains("rounded", StringComparison.Ordinal) : error is null, $"{error}");
+        if (!isRefused)
+        {
+            await sink.PublishAsync(3, [Heading(ChangeKind.Insert, now with { Columns = [new("cost", "DECIMAL(38,9)", 1)] })], Token);
+            Assert.Equal("DECIMAL(38,9)", await Sql.TextAsync($"SELECT typeof(max(cost)) FROM t{Name}"));
+        }
+
+        static RowChange<DatabaseRow> Heading(ChangeKind kind, TableLayout layout) =>
+            new(kind, null, new(0, [], JsonSerializer.Serialize(layout)));
+    }
+
+    [LongFact]
     public async Task Copy_OfManyTypes_HasTheSameValuesForDeltalake()
     {
         await Python.SkipWithoutAsync("deltalake");
@@ -82,8 +182,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         var read = await Python.RunAsync(
             "import deltalake, json, os, sys; [row] = deltalake.DeltaTable(sys.argv[1]).to_pyarrow_table().to_pylist(); "
             + "print(json.dumps('|'.join(map(str, row.values()))), flush=True); os._exit(0)",
-            Path.Combine(
-                Silos.Silos[0].Services.GetRequiredService<IConfiguration>()["Cluster:Stores:main:Url"]!, "tables", "typed_values"));
+            FolderOf("typed_values"));
         Assert.Equal(
             "2024-02-29|2024-03-01 10:00:00.000001+00:00|a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11|True|"
                 + "-1234567890123456789012345678.0123456789|"
@@ -117,6 +216,30 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     }
 
     [LongFact]
+    public async Task Transaction_OverSeveralEpochs_OutlastsAnotherEnginesVacuum()
+    {
+        await Python.SkipWithoutAsync("deltalake");
+        await ExecuteAsync("CREATE TABLE loans (id int PRIMARY KEY, n numeric(5)); INSERT INTO loans VALUES (1, 1)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'loans')");
+        await Sql.BecomesAsync("FROM loans", "1,1");
+        await ExecuteAsync("INSERT INTO loans VALUES (2, 2), (3, 'NaN'), (4, 4)");
+        var catalog = Silos.Silos[0].Services.GetRequiredService<TableCatalog>();
+        await Eventually.GivesAsync(() => catalog.ReadAsync("loans", null, Token), StagedFiles.ExistIn);
+
+        foreach (var file in Directory.GetFiles(FolderOf("loans"), "*.parquet"))
+            File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1));
+
+        await Python.RunAsync(
+            "import deltalake, os, sys; deltalake.DeltaTable(sys.argv[1]).vacuum(dry_run=False, full=True); "
+            + "print(0, flush=True); os._exit(0)",
+            FolderOf("loans"));
+        await SkipAsync("NaN");
+
+        await Sql.BecomesAsync("FROM loans", "1,1; 2,2; 4,4");
+        Assert.Equal(TimeSpan.FromMinutes(10), Retention.OfFiles((await catalog.ReadAsync("loans", null, Token)).State));
+    }
+
+    [LongFact]
     public async Task Snapshot_InterruptedInItsSecondTable_ContinuesWithTheChangesOfAll()
     {
         string[] tables = ["early", "middle", "late"];
@@ -132,4 +255,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
 
         Task EachAsync(Func<string, string> statement) => ExecuteAsync(string.Join(';', tables.Select(statement)));
     }
+
+    private string FolderOf(string table) =>
+        Path.Combine(Silos.Silos[0].Services.GetRequiredService<IConfiguration>()["Cluster:Stores:main:Url"]!, "tables", table);
 }

@@ -30,11 +30,14 @@ internal abstract class FollowedTable<T>(string name, string[]? columns, bool ne
     /// <summary>A hash of what decides whether a row fits.</summary>
     public virtual string Form => "";
 
-    public async Task ReloadAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+    /// <exception cref="ClusterException">The stream cannot read the table as it is now.</exception>
+    public virtual async Task ReloadAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         Catalog = await ReplicatedTable.FindAsync(connection, name, columns, needsOldRows, cancellationToken);
 
+    public virtual CatalogMark MarkWith(SlotState slot) => Catalog.MarkWith(slot);
+
     /// <summary>Prepares to parse rows with the current <see cref="Catalog"/>.</summary>
-    public abstract Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancellationToken);
+    public virtual Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Parses each row into a value or an error.</summary>
     public abstract Task<(T? Row, string? Error)[]> ParseAsync(

@@ -79,4 +79,10 @@ internal sealed record CatalogMark(string Shape, string? Publication, string Col
 
     /// <summary>If all columns are read, those that were added after the snapshot began, with their values in earlier rows.</summary>
     public Dictionary<string, string?>? Added { get; init; }
+
+    /// <summary>
+    /// If all columns are read, the type of each that is read as a decimal. <see cref="Shape"/> lacks their digits, which PostgreSQL
+    /// raises without rewriting the table. Null in a mark of release 0.4.0.
+    /// </summary>
+    public Dictionary<string, string>? Decimals { get; init; }
 }

@@ -76,7 +76,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             _slot = await slot.FindAsync(connection, Quoted, cancellationToken);
             var leaves = Catalogs.SelectMany(table => table.LeafIds).ToArray();
             var expected = (long)(await connection.FindAsync(EstimateRows, [leaves], cancellationToken))!;
-            At = At.With(Array.ConvertAll(Catalogs, table => table.MarkWith(_slot)));
+            At = At.With(Array.ConvertAll(events.Tables, table => table.MarkWith(_slot)));
             for (var table = 0; table < events.Tables.Length && At.MustClear; table++)
                 events.AddHeading(ChangeKind.Clear, table);
 
@@ -198,7 +198,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
         return Gap is null;
     }
 
-    /// <summary>Brings the position's marks up to date and announces added columns, or returns the reason for a gap.</summary>
+    /// <summary>Brings the position's marks up to date and announces added and widened columns, or returns the reason for a gap.</summary>
     private async Task<string?> FollowCatalogsAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var (marks, widened) = (new List<CatalogMark>(), new List<int>());
@@ -209,15 +209,24 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             if (await table.FindGapAsync(connection, before, known.MarkWith(_slot), cancellationToken) is { } gap)
                 return gap;
 
-            var now = table.MarkWith(_slot) with { Added = before.Added };
+            var now = events.Tables[number].MarkWith(_slot) with { Added = before.Added };
+            var retyped = (now.Decimals ?? []).Where(column => column.Value != before.Decimals?.GetValueOrDefault(column.Key)).ToList();
+            foreach (var (column, type) in retyped)
+            {
+                if (before.Decimals?.GetValueOrDefault(column) is { } old && !TextTable.Holds(type, old))
+                    return $"The column {column} of {table.Table.Quoted} is now read as {type}, which cannot hold every value of {old}.";
+            }
+
             if (known.Columns.Length < table.Columns.Length)
             {
                 if (await table.FindAddedAsync(connection, before, now, cancellationToken) is not { } added)
                     return "A column was added, and its values in the earlier rows are not in the log.";
 
                 now = now with { Added = added };
-                widened.Add(number);
             }
+
+            if (known.Columns.Length < table.Columns.Length || retyped.Count > 0)
+                widened.Add(number);
 
             marks.Add(now);
         }

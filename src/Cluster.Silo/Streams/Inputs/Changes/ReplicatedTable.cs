@@ -61,7 +61,7 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 
     /// <summary>A column that is added with a constant default has that value in the catalog, and not in the earlier rows.</summary>
     private const string FindMissing =
-        "SELECT DISTINCT (attmissingval::text::text[])[1] FROM pg_attribute WHERE attrelid = ANY($1::oid[]) AND attname = $2";
+        "SELECT DISTINCT array_to_string(attmissingval, '') FROM pg_attribute WHERE attrelid = ANY($1::oid[]) AND attname = $2";
 
     /// <summary>The <see cref="Leaves"/> as a parameter of a query.</summary>
     public long[] LeafIds => [.. Leaves.Select(id => (long)id)];

@@ -14,6 +14,12 @@ internal sealed class TextTable(DatabaseTable table, int number)
 {
     private const string AnyDecimal = "DECIMAL(38,9)";
 
+    public static (int Precision, int Scale)? DigitsOf(string type) => TableTypes.AsDecimal(type.ToLowerInvariant());
+
+    /// <summary>Whether both types are decimals, and the first holds every value of the second.</summary>
+    public static bool Holds(string wider, string type) => (DigitsOf(wider), DigitsOf(type)) is ({ } now, { } before)
+        && now.Scale >= before.Scale && now.Precision - now.Scale >= before.Precision - before.Scale;
+
     public TableLayout LayoutOf(ReplicatedTable catalog, CatalogMark? mark) => new(
         Array.ConvertAll(catalog.Columns, read =>
             new DatabaseColumn(read.Column.Name, TypeOf(read.Column), read.Number, mark?.Added?.GetValueOrDefault(read.Column.Name))),
@@ -26,16 +32,24 @@ internal sealed class TextTable(DatabaseTable table, int number)
         {
             Default = ConversionOf(read.Column)(value) ?? throw new ClusterException(Misfit(read.Column, value)),
         });
-        return new(number, [], JsonSerializer.Serialize(layout with { Columns = [.. columns] }));
+        return new(number, [], JsonSerializer.Serialize(layout with { Columns = [.. columns], FollowsDigits = true }));
     }
 
-    public override Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    public override CatalogMark MarkWith(SlotState slot) => base.MarkWith(slot) with
     {
-        var now = Describe(LayoutOf(Catalog, null));
-        return table.Layout is not { } planned || Describe(planned) == now
-            ? Task.CompletedTask
-            : throw new ClusterException($"The stream reads {Describe(planned)} from {Name}, which now has {now}. "
-                + "Drop the stream and create it again.");
+        Decimals = !ReadsAll ? null : LayoutOf(Catalog, null).Columns.Where(column => DigitsOf(column.Type) is not null)
+            .ToDictionary(column => column.Name, column => column.Type),
+    };
+
+    /// <summary>A query casts each value to its planned type, so it must not get the rows of a column that has another type now.</summary>
+    public override async Task ReloadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await base.ReloadAsync(connection, cancellationToken);
+        if (table.Layout is { } planned && Describe(LayoutOf(Catalog, null)) is var now && now != Describe(planned))
+        {
+            throw new ClusterException(
+                $"The stream reads {Describe(planned)} from {Name}, which now has {now}. Drop the stream and create it again.");
+        }
 
         static string Describe(TableLayout layout) =>
             $"({string.Join(", ", layout.Columns.Select((column, i) => $"{column.Name} {column.Type}{(i < layout.Keys ? " KEY" : "")}"))})";
@@ -75,7 +89,7 @@ internal sealed class TextTable(DatabaseTable table, int number)
         (Array.Find(table.Types, chosen => chosen.Name == column.Name)?.Type, column.Type) switch
         {
             ("VARCHAR", _) => "VARCHAR",
-            ({ } chosen, "numeric") when chosen == "DOUBLE" || TableTypes.AsDecimal(chosen.ToLowerInvariant()) is not null => chosen,
+            ({ } chosen, "numeric") when chosen == "DOUBLE" || DigitsOf(chosen) is not null => chosen,
             ({ } chosen, _) => throw new ClusterException(
                 $"The column {column.Name} cannot be read as {chosen}. Choose VARCHAR, or for a numeric also DECIMAL or DOUBLE."),
             (_, "boolean" or "smallint" or "integer" or "bigint" or "date" or "uuid" or "timestamp with time zone") =>
@@ -96,8 +110,7 @@ internal sealed class TextTable(DatabaseTable table, int number)
         // Delta Lake has no infinite times.
         "DATE" or "TIMESTAMP" or "TIMESTAMP WITH TIME ZONE" => text =>
             text is [_, _, _, _, '-', .., not 'C'] || (!ReadsAll && text is "infinity" or "-infinity") ? text : null,
-        var type when TableTypes.AsDecimal(type.ToLowerInvariant()) is var (digits, scale) => text =>
-            Fits(text, digits, scale) ? text : null,
+        var type when DigitsOf(type) is var (digits, scale) => text => Fits(text, digits, scale) ? text : null,
 
         // PostgreSQL ignores the padding of char(n) when it compares.
         _ when column.Type == "bpchar" => text => text.TrimEnd(' '),
