@@ -47,7 +47,9 @@ internal sealed class KafkaLog(string? origin, Task<string?> asked, Func<Task<st
     /// </summary>
     public bool TryAccept(IConsumer<Ignore, byte[]> consumer, ConsumeResult<Ignore, byte[]> message)
     {
-        var mustCheck = !_hasMessage && _mark.LeaderEpoch is not null && _mark.LeaderEpoch != message.LeaderEpoch;
+        // With auto.offset.reset, a position beyond the end of a truncated log has led to the beginning.
+        var wasReset = _mark.TopicId is not null && message.Offset.Value < _mark.End - 1;
+        var mustCheck = !_hasMessage && _mark.LeaderEpoch is not null && (wasReset || _mark.LeaderEpoch != message.LeaderEpoch);
         _hasMessage = true;
         if (mustCheck && consumer.GetWatermarkOffsets(message.TopicPartition).Low.Value < _mark.End)
         {

@@ -88,7 +88,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
             Bad = new(
                 "a gap in the messages", $"{_partition.Topic}, topic ID {id}",
                 "The topic was deleted and created again. Messages of the old one may be missing. "
-                + "Skipping this event reads the new topic from its beginning.");
+                + "Skipping this event reads the new topic from its beginning, even if a running stream has just read some of it.");
         }
 
         var count = 0;

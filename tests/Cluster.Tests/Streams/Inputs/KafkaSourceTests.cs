@@ -71,9 +71,11 @@ public sealed class KafkaSourceTests : IDisposable
         var lost = origin!.Replace("\"End\":2", "\"End\":4", StringComparison.Ordinal);
         var error = await Assert.ThrowsAsync<ClusterException>(() => ReadAsync(Source("sales"), "4", lost, count: 6));
         await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "4", lost, count: 8);
+        var beyondTheEnd = origin.Replace("\"End\":2", "\"End\":9", StringComparison.Ordinal);
+        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "9", beyondTheEnd, count: 11);
 
         Assert.Contains("truncated sales, partition 0", error.Message);
-        Assert.Equal("abcdecde", string.Concat(_events.Select(sale => sale.Shop)));
+        Assert.Equal("abcdecdecde", string.Concat(_events.Select(sale => sale.Shop)));
     }
 
     [Fact]
