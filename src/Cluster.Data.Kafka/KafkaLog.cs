@@ -12,7 +12,9 @@ internal sealed class KafkaLog(string? origin, Task<string?> asked, Func<Task<st
     private Mark _mark = origin is null ? default : JsonSerializer.Deserialize<Mark>(origin);
     private Task<string?> _asked = asked;
     private bool _hasAnswer;
-    private bool _hasMessage;
+    private bool _hasAccepted;
+    private bool _hasOldLeader;
+    private long _distance;
 
     public string Origin => JsonSerializer.Serialize(_mark);
 
@@ -39,28 +41,34 @@ internal sealed class KafkaLog(string? origin, Task<string?> asked, Func<Task<st
     }
 
     /// <summary>Forgets the old topic.</summary>
-    public void AcceptNewId() => (_mark, NewId) = (new(NewId, 0, null), null);
+    public void AcceptNewId() => (_mark, NewId) = (new(NewId, null), null);
 
     /// <summary>
-    /// Notes a message and returns true, unless the consumer must read it again. A log is only truncated for a new leader, and librdkafka
-    /// checks a stored position against the leader's log only when it seeks.
+    /// Returns whether a message is the next to read. A log is only truncated for a new leader, so if the first message is a new leader's,
+    /// the consumer goes back to where that leader began. The accepted message is then before <paramref name="next"/> if it has replaced
+    /// another. librdkafka makes this check only while it runs, because its .NET client drops the leader epoch of a seek.
     /// </summary>
-    public bool TryAccept(IConsumer<Ignore, byte[]> consumer, ConsumeResult<Ignore, byte[]> message)
+    public bool TryAccept(IConsumer<Ignore, byte[]> consumer, ConsumeResult<Ignore, byte[]> message, long next)
     {
-        // With auto.offset.reset, a position beyond the end of a truncated log has led to the beginning.
-        var wasReset = _mark.TopicId is not null && message.Offset.Value < _mark.End - 1;
-        var mustCheck = !_hasMessage && _mark.LeaderEpoch is not null && (wasReset || _mark.LeaderEpoch != message.LeaderEpoch);
-        _hasMessage = true;
-        if (mustCheck && consumer.GetWatermarkOffsets(message.TopicPartition).Low.Value < _mark.End)
+        if (!_hasAccepted && _mark is { TopicId: not null, LeaderEpoch: { } epoch })
         {
-            consumer.Seek(new(message.TopicPartition, _mark.End, _mark.LeaderEpoch));
-            return false;
+            _hasOldLeader |= message.LeaderEpoch <= epoch;
+            if (message.LeaderEpoch <= epoch && message.Offset.Value < next)
+                return false;
+
+            var first = Math.Max(0, consumer.GetWatermarkOffsets(message.TopicPartition).Low.Value);
+            if (!_hasOldLeader && next - _distance > first)
+            {
+                _distance = (4 * _distance) + 1;
+                consumer.Seek(new(message.TopicPartition, Math.Max(first, next - _distance)));
+                return false;
+            }
         }
 
-        _mark = _mark with { End = message.Offset.Value + 1, LeaderEpoch = message.LeaderEpoch };
+        (_mark, _hasAccepted) = (_mark with { LeaderEpoch = message.LeaderEpoch }, true);
         return true;
     }
 
-    /// <summary>The topic's ID, the offset after the last message that was read, and the epoch of the leader that wrote it.</summary>
-    private readonly record struct Mark(string? TopicId, long End, int? LeaderEpoch);
+    /// <summary>The topic's ID, and the epoch of the leader that wrote the last message that was read.</summary>
+    private readonly record struct Mark(string? TopicId, int? LeaderEpoch);
 }

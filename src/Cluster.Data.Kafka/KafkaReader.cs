@@ -21,6 +21,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     private readonly TopicPartition _partition;
     private readonly string _brokers;
     private readonly string _group;
+    private readonly bool _mayReset;
     private readonly KafkaLog _log;
     private readonly TimeProvider _time;
     private long _next;
@@ -40,6 +41,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         (_partition, _next, _brokers, _group) = (first.TopicPartition, first.Offset, brokers, KafkaClients.GroupOf(settings));
         (_log, _time, _probed) = (log, time, time.GetTimestamp());
         _confirmedAt = _probed;
+        _mayReset = !settings.GetValueOrDefault("auto.offset.reset", "error").Equals("error", StringComparison.OrdinalIgnoreCase);
         _consumer = clients.Consumer(settings, cause => _failure = cause);
         _consumer.Assign(first);
     }
@@ -57,6 +59,9 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     public DeadLetter? Bad { get; private set; }
 
     public string Title => $"{_partition.Topic}, partition {_partition.Partition.Value}";
+
+    private string Truncated => $"Kafka has truncated {Title} before offset {_next}, and lost messages that the stream has read. "
+        + $"To continue with those that replace them, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.";
 
     public void PassBad()
     {
@@ -162,16 +167,15 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         try
         {
             var result = _consumer.Consume(TimeSpan.Zero);
-            if (result?.Message is null || _log.TryAccept(_consumer, result))
-                return result;
+            while (result?.Message is not null && !_log.TryAccept(_consumer, result, _next))
+                (result, _isAtEnd) = (_consumer.Consume(TimeSpan.Zero), false);
 
-            _isAtEnd = false;
-            return null;
+            var isReplacement = result?.Message is not null && result.Offset.Value < _next;
+            return isReplacement && !_mayReset ? throw new ClusterException(Truncated) : result;
         }
         catch (ConsumeException e) when (e.Message.Contains("truncation", StringComparison.OrdinalIgnoreCase))
         {
-            throw new ClusterException($"Kafka has truncated {Title} before offset {_next}, and lost messages that the stream has read. "
-                + $"To continue with those that replace them, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
+            throw new ClusterException(Truncated, e);
         }
         catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
         {

@@ -67,12 +67,10 @@ public sealed class KafkaSourceTests : IDisposable
         await _kafka.ProduceAllAsync("sales", 0, Sale("c"), Sale("d"), Sale("e"));
         await ReadAsync(Source("sales"), position, origin, count: 5);
 
-        // The mock cannot truncate. This is the position after two more messages of the first leader, which the second never had.
-        var lost = origin!.Replace("\"End\":2", "\"End\":4", StringComparison.Ordinal);
-        var error = await Assert.ThrowsAsync<ClusterException>(() => ReadAsync(Source("sales"), "4", lost, count: 6));
-        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "4", lost, count: 8);
-        var beyondTheEnd = origin.Replace("\"End\":2", "\"End\":9", StringComparison.Ordinal);
-        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "9", beyondTheEnd, count: 11);
+        // The mock cannot truncate. These are positions after more messages of the first leader, which the second never had.
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ReadAsync(Source("sales"), "4", origin, count: 6));
+        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "4", origin, count: 8);
+        await ReadAsync(Source("sales", ("auto_offset_reset", "earliest")), "9", origin, count: 11);
 
         Assert.Contains("truncated sales, partition 0", error.Message);
         Assert.Equal("abcdecdecde", string.Concat(_events.Select(sale => sale.Shop)));
