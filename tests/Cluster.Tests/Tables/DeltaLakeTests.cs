@@ -103,8 +103,9 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         var read = await silos.ReadAsync(Name);
         var edit = new TableEdit(Name, read, TableSilos.NewId(), silos.Get<DeltaTables>(), TimeProvider.System);
         edit.Removed.Add(read.Files[0].Path);
+        await using var sink = silos.Create<TableSink<Visit>>(new TableOutput<Visit>(Name), new StreamOutput(Name, 0));
 
-        await silos.WriteAsync(Name, WriteMode.Append, [new Visit(4)]);
+        await sink.PublishAsync(1, [new(4)], Token);
 
         Assert.Equal(commits, await edit.TryCommitAsync("DELETE", _ => true, readsTables: true, Token) is not null);
     }

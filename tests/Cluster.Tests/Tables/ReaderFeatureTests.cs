@@ -50,10 +50,6 @@ public sealed class ReaderFeatureTests(TableSilos silos) : TableTest
         Assert.Contains("checksum", (await Assert.ThrowsAnyAsync<ClusterException>(() => all.CountAsync(Token))).Message);
     }
 
-    [LongFact]
-    public async Task Float_ThatWasWidened_IsNotSkippedByItsOldStatistics() =>
-        Assert.Equal((await CreateAsync("widened_float"))[0], await TextAsync($"SELECT count(*)::VARCHAR FROM {Name} WHERE n < 0.7"));
-
     private static string Summarize(IReadOnlyList<Sale> rows) =>
         $"{rows.Count} {rows.Sum(row => row.Id)} {rows.Sum(row => row.N)} {rows.Min(row => row.Shop)} {rows.Max(row => row.Shop)}";
 

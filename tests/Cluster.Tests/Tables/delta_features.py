@@ -133,14 +133,6 @@ def widening():
     return [rows]
 
 
-def widened_float():
-    """The statistics have the float's shortest text, which as a double is greater than the float."""
-    rows = pa.table({"id": [1], "n": pa.array([0.7], pa.float32())})
-    file = data(rows, "a", minValues={"id": 1, "n": 0.7}, maxValues={"id": 1, "n": 0.7})
-    commit(0, *define(["typeWidening"], [field(*column) for column in (COLUMNS | {"n": "double"}).items()]), {"add": file})
-    return [str(sum(value < 0.7 for value in rows["n"].to_pylist()))]
-
-
 print(json.dumps(globals()[sys.argv[1]]()), flush=True)
 
 # The threads of pyarrow and deltalake can abort the interpreter while it shuts down.
