@@ -46,6 +46,7 @@ internal static class SqlState
     /// <summary>Silos report failures as text. The first phrase that occurs in its first line decides.</summary>
     private static readonly (string Phrase, string State)[] Phrases =
     [
+        ("out of range for the destination type", OutOfRange), ("An aggregate function cannot", "42803"),
         ("Conversion Error", InvalidText), ("Out of Range Error", OutOfRange), ("syntax error", SyntaxError), ("Parser Error", SyntaxError),
         ("unterminated", SyntaxError), ("already exists", "42P07"), ("Table with name", UnknownTable), ("There is no table", UnknownTable),
         ("Referenced column", UnknownColumn), ("does not have a column", UnknownColumn), ("Function with name", UnknownFunction),

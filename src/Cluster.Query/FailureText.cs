@@ -38,6 +38,9 @@ internal static partial class FailureText
             return $"{path}, {place}: {json.Groups["reason"].Value.Trim()}";
         }
 
+        if (message.Contains($"\"{PinnedTable.Position}\" must appear in the GROUP BY", StringComparison.Ordinal))
+            return "An aggregate function cannot give a row its new value. Put it into a subquery, as in SET a = (SELECT max(a) FROM t).";
+
         if (message.StartsWith("Out of Memory Error", StringComparison.Ordinal))
         {
             return $"The query needs more than it may use: "

@@ -78,15 +78,26 @@ internal static class QueryRun
         FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
         var files = ViewTables.Create(database, request.Views, query.Tables.Where(name => CatalogTables.Find(name) is null));
         var written = text;
-        string? typed;
+        string? typed, outdated;
+        TargetTypes targets;
         do
         {
             tables.BeginAttempt();
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
-            typed = new TargetTypes(database, tables, written, parameters).Choose(request, query, uses);
+            outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
+            targets = new TargetTypes(database, tables, written, parameters);
+            typed = targets.Choose(request, query, uses);
         }
-        while (tables.InspectsMoreForTypes());
+        while (tables.InspectsMoreForTypes() || (outdated is not null && tables.InspectsAll()));
+
+        if (targets.Refusal is { } refusal)
+        {
+            // A fault in the query can be the cause, so its error goes first.
+            CatalogTables.Create(database, query.Tables, columns: null);
+            ResultColumns.Of(database, text, parameters);
+            throw new QueryException(refusal);
+        }
 
         if (typed is not null)
         {
@@ -94,7 +105,13 @@ internal static class QueryRun
             query = Statement.Check(database, typed);
             uses = TableUses.Of(database, query, typed);
             text = tables.Create(database, typed, uses, files, parameters);
+
+            // A view may have been described with the type that a file's column takes from a table's.
+            outdated = outdated is null ? null : NotedTypes.Refusal(database, text, query, uses, parameters);
         }
+
+        if (outdated is not null)
+            throw new QueryException(outdated);
 
         if (request.AnalyseFrom < long.MaxValue)
             CatalogTables.Create(database, query.Tables, columns: null);

@@ -160,6 +160,26 @@ public sealed class SqlWritingTests(RefereedCluster cluster)
     }
 
     [Fact]
+    public async Task DeclaredTypes_AreStringsForOthers_AndOutlastTheirAppend()
+    {
+        await ExecuteAsync(
+            "CREATE TABLE sql_shifts (id BIGINT, starts TIME, badge UUID, doc JSON)",
+            "INSERT INTO sql_shifts VALUES (1, '9:00', 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11', '[1]')");
+        await PythonAsync("""
+            rows = pa.table({'id': [1], 'starts': ['09:00:00'], 'badge': ['a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'], 'doc': ['[1]']})
+            check('sql_shifts', 1, rows, rows.column_names)
+            write_deltalake('tables/sql_shifts', rows.set_column(1, 'starts', pa.array(['8:00'])), mode='append')
+            """);
+
+        await ExecuteAsync("UPDATE sql_shifts SET id = 2 WHERE starts < '08:30'");
+
+        await PythonAsync("""
+            rows = pl.read_delta('tables/sql_shifts').sort('id')
+            assert rows.select('id', 'starts').rows() == [(1, '09:00:00'), (2, '08:00:00')], rows
+            """);
+    }
+
+    [Fact]
     public async Task TableAndFile_ThatPartsWrote_AreRead()
     {
         await ExecuteAsync("""

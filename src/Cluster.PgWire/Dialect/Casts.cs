@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace Cluster.PgWire;
@@ -38,7 +39,8 @@ internal static class Casts
     public static Term Assign(Term value, Term column)
     {
         var type = column.Type!;
-        value = type == PgType.Text || IsImplicit(type, value.Type ?? type) ? Convert(value, type) : Implicit(value, type);
+        var converts = type == PgType.Text || type.DuckName == value.Type?.DuckName || IsImplicit(type, value.Type ?? type);
+        value = converts ? Convert(value, type) : Implicit(value, type);
         return type == PgType.Numeric && value.Scale > column.Scale ? Numerics.Round("round", value, column.Scale) : value;
     }
 
@@ -64,7 +66,7 @@ internal static class Casts
         if (types.Exists(type => type.Contains("json", StringComparison.Ordinal)))
             throw Translator.Refusal("a comparison of JSON");
 
-        return types.Count < 2 || !types.Contains("float4") ? Unify(values)
+        return types.Count < 2 || !types.Contains("float4") ? Unify(values).ConvertAll(Intervals.Key)
             : values.Count == 2 ? [.. values.Select(value => Implicit(value, PgType.Float8))]
             : throw Translator.Refusal("a list that mixes real with other types");
     }
@@ -108,6 +110,11 @@ internal static class Casts
                 new($"CAST(ltrim({Numerics.TextOf(value with { IsPadded = false })}, '~') AS {type.DuckName})", type),
             ("timestamptz", "time") => Native(Native(value, PgType.Named("timestamp")!), type),
             ("numeric", _) when IsInteger(type) => Native(Numerics.Round("round", value, 0), type),
+
+            // DuckDB checks the range before it rounds.
+            ("float4" or "float8", "int2" or "int4") => Native(Native(value, PgType.Int8), type),
+            ("text" or "json" or "jsonb", "json" or "jsonb") => Native(value, type),
+            ("json" or "jsonb", "text") => Native(Native(value, PgType.Json), type),
             ("int2" or "int4" or "int8" or "bool" or "date" or "time" or "timestamp" or "timestamptz" or "uuid", "text")
                 or ("bool", "int4") or ("int4", "bool") or ("timestamp", "time") => Native(value, type),
             _ when IsImplicit(value.Type, type) || IsImplicit(type, value.Type!) => Native(value, type),
@@ -121,6 +128,9 @@ internal static class Casts
     {
         if (text is not null && type.Element is { } element)
             return ArrayOf(TextFormat.ReadArray(text).ConvertAll(item => Constant(item, element)), element);
+
+        if (text is not null && type.DuckName == "JSON")
+            CheckJson(text);
 
         var value = Term.Untyped(text);
         if (text is null || FormOf(type) is not var (pattern, example))
@@ -145,6 +155,19 @@ internal static class Casts
         return fits
             ? value with { IsConstant = true, Text = text }
             : throw new PgException(SqlState.OutOfRange, $"{text} is outside the range of {type.SqlName}.");
+    }
+
+    /// <summary>DuckDB would also accept NaN, and a comma after the last item.</summary>
+    private static void CheckJson(string text)
+    {
+        try
+        {
+            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = int.MaxValue }).Dispose();
+        }
+        catch (JsonException e)
+        {
+            throw new PgException(SqlState.InvalidText, $"A value cannot be read as JSON. {e.Message}");
+        }
     }
 
     private static Term Read(string text, PgType type) => type.Name switch

@@ -20,7 +20,9 @@ internal static partial class Functions
                 "/", Call("sum", [Casts.Convert(arguments[0], PgType.Numeric)], clauses), Call("count", arguments, clauses)),
             _ when clauses != new CallClauses() => Resolve(name, arguments, clauses),
             ("coalesce" or "greatest" or "least", [_, ..]) when Casts.Unify(arguments) is var all =>
-                all[0].Like($"{name}({Term.List(all)})"),
+                name != "coalesce" && Intervals.AreIn(all[0]) ? Intervals.Extreme(name, all) : all[0].Like($"{name}({Term.List(all)})"),
+            ("array_position", [{ TypeName: "_interval" } array, var item]) =>
+                Resolve(name, [Intervals.Key(array), Intervals.Key(Casts.Implicit(item, array.Type!.Element!))], clauses),
             ("nullif", [var value, var other]) => NullIf(value, other),
             ("mod", [var left, var right]) => Operators.Apply("%", left, right),
             ("concat", [_, ..]) or ("concat_ws", [{ TypeName: "text" or "unknown" }, _, ..]) =>
@@ -35,6 +37,9 @@ internal static partial class Functions
             _ => Resolve(name, arguments, clauses),
         };
     }
+
+    /// <summary>Whether a function is an aggregate or a window function.</summary>
+    public static bool ReadsRows(string name) => Overloads[name].Any(one => one.Sql.Contains('{'));
 
     private static string Output(Term value) =>
         value.Type == PgType.Bool ? $"left({value.Sql}::VARCHAR, 1)" : Casts.Convert(value, PgType.Text).Sql;

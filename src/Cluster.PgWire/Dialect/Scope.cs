@@ -25,6 +25,9 @@ internal sealed class Scope(Scope? outer)
     /// <summary>The queries of WITH, each with its translated name in place of its text.</summary>
     public Dictionary<string, Rows> Queries { get; } = [];
 
+    /// <summary>The keys of GROUP BY that are intervals. Their lengths form the groups, so each needs an aggregate.</summary>
+    public HashSet<string> GroupedIntervals { get; set; } = [];
+
     /// <summary>The same subquery gets the same aliases wherever it stands in a query, as GROUP BY needs.</summary>
     public string NewAlias() => $"_t{Level}_{_aliases++}";
 
@@ -37,6 +40,11 @@ internal sealed class Scope(Scope? outer)
     public Term Find(string? table, string name) =>
         Find(table, name, StringComparison.Ordinal) ?? Find(table, name, StringComparison.OrdinalIgnoreCase)
         ?? throw new PgException(SqlState.UnknownColumn, $"The column {$"{table}.{name}".TrimStart('.')} does not exist.");
+
+    /// <summary>Returns an expression as the rows after GROUP BY have it.</summary>
+    public Term Grouped(Term value) => Intervals.AreIn(value) && GroupedIntervals.Contains(value.Sql)
+        ? value with { Sql = $"any_value({value.Sql})", Items = null }
+        : value;
 
     public IEnumerable<Term> Visible(string? table) =>
         Columns.Where(column => table is null ? !column.IsHidden : column.Table == table).Select(column => column.Value);

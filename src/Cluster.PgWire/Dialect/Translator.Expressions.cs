@@ -46,9 +46,9 @@ internal sealed partial class Translator
 
     private Term Expression(Rank above) => Nested(() =>
     {
-        var value = Counted(Prefixed());
+        var value = Counted(_scope.Grouped(Prefixed()));
         for (var last = Rank.None; NextRank is var rank && rank > above; last = rank)
-            value = rank == last && rank == Rank.Comparison ? throw _reader.Unexpected() : Counted(Infix(value, rank));
+            value = rank == last && rank == Rank.Comparison ? throw _reader.Unexpected() : Counted(_scope.Grouped(Infix(value, rank)));
 
         return value;
     });

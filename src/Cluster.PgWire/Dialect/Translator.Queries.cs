@@ -17,6 +17,10 @@ internal sealed partial class Translator
         return new($"SELECT {Items(columns)} FROM ({rows.Sql}) _q", columns);
     }
 
+    /// <summary>A result's column as a key: its number, or for an interval its expression.</summary>
+    private static Term KeyAt(List<Term> columns, int position) =>
+        Intervals.AreIn(columns[position - 1]) ? columns[position - 1] : new($"{position}", null);
+
     private static PgException WrongCount() => new(SqlState.SyntaxError, "The numbers of columns differ.");
 
     /// <summary>Whether a query begins here with its own parentheses, and not an expression or a join that begins with one.</summary>
@@ -44,7 +48,10 @@ internal sealed partial class Translator
     {
         var with = With();
         var (rows, from) = SetOperation(isIntersection: false);
-        var order = Within(from ?? new(_scope), () => OrderBy(() => OutputKey(rows.Columns, prefersInput: false)));
+
+        // ORDER BY can compute a key only from the columns of a SELECT.
+        rows = from is null && rows.Columns.Exists(Intervals.AreIn) ? Project(rows, (column, _) => column) : rows;
+        var order = Within(from ?? new(_scope), () => OrderBy(() => Intervals.Key(OutputKey(rows.Columns, prefersInput: false)).Sql));
         return rows with { Sql = Counted(new(with + rows.Sql + order + Limits(), null)).Sql };
     });
 
@@ -60,6 +67,7 @@ internal sealed partial class Translator
             var pairs = left.Columns.Count == right.Columns.Count
                 ? left.As("_q").Zip(right.As("_q"), (one, other) => Casts.Unify([one, other])).ToList()
                 : throw WrongCount();
+            pairs = operation == "union all" ? pairs : pairs.ConvertAll(pair => pair.ConvertAll(Intervals.Checked));
             var (first, second) = (Project(left, (_, i) => pairs[i][0] with { Column = null }), Project(right, (_, i) => pairs[i][1]));
 
             // A long chain stays flat while its types hold.
@@ -94,19 +102,29 @@ internal sealed partial class Translator
         if (distinct == "distinct" && _reader.Take("on"))
             (on, _) = (_reader.Position, _reader.InParentheses(() => _reader.SkipTo()));
 
-        var (items, from) = BeforeFrom(() => _reader.List(Item).SelectMany(item => item).ToList());
-        if (on > 0)
-        {
-            (on, _reader.Position) = (_reader.Position, on);
-            distinct += $" ON ({_reader.InParentheses(() => Keys(prefersInput: false))})";
-            _reader.Position = on;
-        }
-
+        var start = _reader.Position;
+        var (items, from) = BeforeFrom(SelectList);
         var where = Clause("where");
-        var groups = _reader.Take("group", "by") ? $" GROUP BY {Keys(prefersInput: true)}" : "";
+        var keys = _reader.Take("group", "by") ? _reader.List(() => OutputKey(items, prefersInput: true)) : [];
+        _scope.GroupedIntervals = [.. keys.Where(Intervals.AreIn).Select(key => key.Sql)];
+        items = _scope.GroupedIntervals.Count > 0 ? ReadAt(start, SelectList) : items;
+        var unique = on > 0 ? ReadAt(on, () => _reader.InParentheses(() => _reader.List(() => OutputKey(items, prefersInput: false))))
+            : distinct == "distinct" && items.Exists(Intervals.AreIn) ? [.. items.Select((_, i) => KeyAt(items, i + 1))]
+            : [];
+        distinct += unique.Count > 0 ? $" ON ({Term.List(unique.Select(Intervals.Key))})" : "";
+        var groups = keys.Count > 0 ? $" GROUP BY {Term.List(keys.Select(Intervals.Key))}" : "";
         return new($"SELECT {distinct} {Items(items)}{from}{where}{groups}{Clause("having")}", items);
 
-        string Keys(bool prefersInput) => string.Join(", ", _reader.List(() => OutputKey(items, prefersInput)));
+        List<Term> SelectList() => [.. _reader.List(Item).SelectMany(item => item)];
+    }
+
+    /// <summary>Reads an earlier part of the statement, and returns to the present place.</summary>
+    private T ReadAt<T>(int position, Func<T> read)
+    {
+        (position, _reader.Position) = (_reader.Position, position);
+        var part = read();
+        _reader.Position = position;
+        return part;
     }
 
     /// <summary>Reads a list that uses the columns of the FROM after it, and that FROM.</summary>
@@ -126,7 +144,7 @@ internal sealed partial class Translator
         var table = (_reader.Peek(1), _reader.Peek(2)) is (".", "*") ? _reader.Name() : null;
         if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
         {
-            return _scope.Visible(table).Select(Counted).ToList() is [_, ..] all
+            return _scope.Visible(table).Select(_scope.Grouped).Select(Counted).ToList() is [_, ..] all
                 ? all
                 : throw new PgException(SqlState.UnknownTable, $"FROM has no table {table}.");
         }
@@ -137,10 +155,13 @@ internal sealed partial class Translator
 
     private string Clause(string keyword) => _reader.Take(keyword) ? $" {keyword} {Condition()}" : "";
 
-    private string Key() => Casts.Typed(Expression()) is var key && key.IsConstant ? $"CAST({key.Sql} AS {key.DuckType})" : key.Sql;
+    private string Key() => Intervals.Key(KeyValue()).Sql;
+
+    private Term KeyValue() =>
+        Casts.Typed(Expression()) is var key && key.IsConstant ? key.Like($"CAST({key.Sql} AS {key.DuckType})") : key;
 
     /// <summary>Reads a key of ORDER BY or GROUP BY, which can be the number or the name of a result's column.</summary>
-    private string OutputKey(List<Term> columns, bool prefersInput)
+    private Term OutputKey(List<Term> columns, bool prefersInput)
     {
         var (start, open) = (_reader.Position, 0);
         while (_reader.Take("("))
@@ -152,7 +173,7 @@ internal sealed partial class Translator
         if (_reader.Take([.. Enumerable.Repeat(")", open)]) && NextRank == Rank.None && _reader.Next is not ("." or "(" or ['\'', ..]))
         {
             if (long.TryParse(number, CultureInfo.InvariantCulture, out var position))
-                return position > 0 ? number : throw WrongCount();
+                return position > 0 && position <= columns.Count ? KeyAt(columns, (int)position) : throw WrongCount();
 
             if (decimal.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out _) || DialectReader.IsString(number)
                 || number is "true" or "false" or "null")
@@ -164,13 +185,13 @@ internal sealed partial class Translator
             if (named.Count > 0 && !(prefersInput && _scope.Visible(null).Any(column => column.Name == name)))
             {
                 return named.TrueForAll(column => column.Sql == named[0].Sql)
-                    ? $"{columns.IndexOf(named[0]) + 1}"
+                    ? KeyAt(columns, columns.IndexOf(named[0]) + 1)
                     : throw new PgException(SqlState.AmbiguousColumn, $"Several columns of the result are called {name}.");
             }
         }
 
         _reader.Position = start;
-        return Key();
+        return KeyValue();
     }
 
     private string OrderBy(Func<string> key) => !_reader.Take("order", "by") ? "" : " ORDER BY " + string.Join(", ", _reader.List(() =>

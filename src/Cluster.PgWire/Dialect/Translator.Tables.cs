@@ -84,6 +84,7 @@ internal sealed partial class Translator
         return _reader.Next == "(" && name.StartsWith("read_", StringComparison.Ordinal) ? File(Term.Identifier(name) + Raw(), name, alias)
             : _reader.Next == "(" ? Series(name, alias)
             : !isQualified && _scope.FindQuery(name) is { } query ? Derived(query.Sql, query, name, alias)
+            : OutdatedView(name) is { } view ? Derived($"({view.Sql})", view, name, alias)
             : Source(Term.Identifier(name), name, alias);
     }
 
@@ -107,7 +108,7 @@ internal sealed partial class Translator
         var (table, names) = Alias(name);
         var version = _reader.Take("at") ? $" AT {Raw()}" : "";
         Add(table, Renamed(ColumnsOf(sql + version, alias), names));
-        return $"{sql} AS {alias}{version}";
+        return $"{sql}{Shared.TypeNote.Of(sources[sql + version])} AS {alias}{version}";
     }
 
     private List<Term> ColumnsOf(string source, string alias) => sources.TryGetValue(source, out var columns)

@@ -97,9 +97,12 @@ internal sealed partial class Translator
         if (name == "cast")
             return _reader.InParentheses(() => Expression() is var value && _reader.Take("as") ? Cast(value) : throw _reader.Unexpected());
 
+        var grouped = _scope.GroupedIntervals;
+        _scope.GroupedIntervals = grouped.Count > 0 && SeesAggregate(name) ? [] : grouped;
         _reader.Expect("(");
         var isDistinct = _reader.TakeAny("distinct", "all") == "distinct";
         var arguments = (name == "count" && _reader.Take("*")) || _reader.Next == ")" ? [] : Arguments(ref name);
+        arguments = name == "count" ? arguments.ConvertAll(Intervals.Key) : arguments;
 
         // PostgreSQL removes duplicates by sorting.
         var order = _reader.Next != "order" && isDistinct && name is "array_agg" or "string_agg" && arguments is [{ IsConstant: false }, ..]
@@ -108,7 +111,20 @@ internal sealed partial class Translator
         _reader.Expect(")");
         var filter = _reader.Take("filter") ? $" FILTER ({_reader.InParentheses(() => Clause("where"))})" : "";
         var window = _reader.Take("over") ? $" OVER ({_reader.InParentheses(Window)})" : "";
+        _scope.GroupedIntervals = grouped;
         return Functions.Call(name, arguments, new(isDistinct ? "(DISTINCT " : "(", $"{order}){filter}{window}")).Named(name);
+    }
+
+    /// <summary>Whether the arguments that follow are computed from the rows before GROUP BY.</summary>
+    private bool SeesAggregate(string name)
+    {
+        var start = _reader.Position;
+        do
+            _reader.InParentheses(() => _reader.SkipTo());
+        while (_reader.Take("filter"));
+        var isAggregate = _reader.Next != "over" && Functions.ReadsRows(name);
+        _reader.Position = start;
+        return isAggregate;
     }
 
     private List<Term> Arguments(ref string name)

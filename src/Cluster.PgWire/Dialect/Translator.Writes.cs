@@ -103,10 +103,16 @@ internal sealed partial class Translator
             : throw _reader.Unexpected();
     }
 
+    private string CreateHead(out bool isView)
+    {
+        var (replace, kind) = (Words("or", "replace"), _reader.TakeAny("table", "view") ?? throw _reader.Unexpected());
+        isView = kind == "view";
+        return $"CREATE {replace} {kind} {Words("if", "not", "exists")} {Term.Identifier(_reader.TableName())}";
+    }
+
     private string Create()
     {
-        var head = $"CREATE {Words("or", "replace")} {_reader.TakeAny("table", "view") ?? throw _reader.Unexpected()} "
-            + $"{Words("if", "not", "exists")} {Term.Identifier(_reader.TableName())}";
+        var head = CreateHead(out _isCreatingView);
         var names = _reader.Names();
         head += _reader.Next == "(" ? $" ({string.Join(", ", _reader.InParentheses(() => _reader.List(Definition)))})" : "";
 
@@ -118,7 +124,7 @@ internal sealed partial class Translator
         var rows = Query();
         var columns = Renamed(rows.Columns, names).ConvertAll(column => Term.Identifier(column.Name));
         return columns.Distinct(StringComparer.OrdinalIgnoreCase).Count() == columns.Count
-            ? $"{head} AS SELECT * FROM ({rows.Sql}) _q({string.Join(", ", columns)})"
+            ? $"{head} AS SELECT{(_isCreatingView ? OwnText() : " ")}* FROM ({rows.Sql}) _q({string.Join(", ", columns)})"
             : throw new PgException(SqlState.AmbiguousColumn, "Two columns have the same name. Rename one with AS.");
     }
 

@@ -11,9 +11,11 @@ internal sealed record Translation(string Sql, IReadOnlyList<PgColumn>? Columns)
 /// <param name="statement">The statement.</param>
 /// <param name="values">Its parameters; null if it is only described.</param>
 /// <param name="sources">The names and DuckDB types of the columns of each table or file that has been looked up.</param>
+/// <param name="views">The statements that created the views whose stored translations no longer fit their tables and files.</param>
 /// <param name="login">The session's user.</param>
 internal sealed partial class Translator(
-    Statement statement, List<Parameter>? values, Dictionary<string, List<(string Name, string Type)>> sources, Login login)
+    Statement statement, List<Parameter>? values, Dictionary<string, List<(string Name, string Type)>> sources,
+    Dictionary<string, string> views, Login login)
 {
     /// <summary>The name of the database whose connections get PostgreSQL's meaning.</summary>
     public const string Database = "postgresql";
@@ -25,7 +27,7 @@ internal sealed partial class Translator(
     /// <summary>Limits the work for a statement, because some translations repeat their operands.</summary>
     private const long MaxCharacters = 128 << 20;
 
-    private readonly DialectReader _reader = new(statement.Text);
+    private DialectReader _reader = new(statement.Text);
     private Scope _scope = new(null);
     private long _characters;
     private int _depth;

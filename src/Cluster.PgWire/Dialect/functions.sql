@@ -91,9 +91,12 @@ count (any) int8 = count@{@1};
 sum (int2|int4) int8 = sum@{@1};
 sum (int8) numeric = sum@{@1};
 sum (numeric|float4|float8) @1 = sum@{@1};
-avg stddev stddev_samp stddev_pop variance var_samp var_pop (float4|float8) float8 = @0@{@1};
+avg stddev stddev_samp variance var_samp (float4|float8) float8 = @0@{@1};
+-- DuckDB gives 0 for a single value. The product is NaN if that value is not finite.
+stddev_pop var_pop (float4|float8) float8 = @0@{@1} + 0 * max@{abs(@1)};
 stddev stddev_samp stddev_pop variance var_samp var_pop (int2|int4|int8|numeric) numeric = REFUSED;
-min max (int2|int4|int8|numeric|float4|float8|text|date|time|timestamp|timestamptz|interval) @1 = @0@{@1};
+min max (int2|int4|int8|numeric|float4|float8|text|date|time|timestamp|timestamptz) @1 = @0@{@1};
+min max (interval) @1 = arg_@0@{@1, epoch_us(@1)};
 bool_and every (bool) bool = bool_and@{@1};
 bool_or (bool) bool = bool_or@{@1};
 string_agg (text, '.*') text = string_agg@{@1, concat(@2)};

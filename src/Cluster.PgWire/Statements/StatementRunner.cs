@@ -115,6 +115,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             {
                 ("INSERT", var rows) => $"INSERT 0 {rows}",
                 (("COPY" or "UPDATE" or "DELETE" or "MERGE") and var command, var rows) => $"{command} {rows}",
+                ("CREATE TABLE", var rows) when Token.Of(statement.Text).Any(token => token.Text == "as") =>
+                    rows is null ? "CREATE TABLE AS" : $"SELECT {rows}",
                 var (command, _) => command,
             };
         }, cancellationToken);
@@ -148,9 +150,10 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         Statement statement, List<Parameter>? values, CancellationToken stop, bool always = false)
     {
         var sources = new Dictionary<string, List<(string Name, string Type)>>();
+        var views = new Dictionary<string, string>();
         while (IsPostgres || always)
         {
-            var translator = new Translator(statement, values, sources, login);
+            var translator = new Translator(statement, values, sources, views, login);
             try
             {
                 var translation = translator.Translate();
@@ -163,7 +166,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             }
             catch (PgException) when (translator.Missing is { } source)
             {
-                sources[source] = await LookUpAsync(source, stop);
+                await AddAsync(source);
             }
             catch (PgException e) when (sources.Count == 0 && e.State is not ['2', '2', ..] && CatalogQuery.Applies(statement))
             {
@@ -173,6 +176,20 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         }
 
         return null;
+
+        async Task AddAsync(string source)
+        {
+            try
+            {
+                sources[source] = await LookUpAsync(source, stop);
+            }
+            catch (PgException e)
+                when (e.Message.Contains(Shared.TypeNote.Outdated, StringComparison.Ordinal) && !views.ContainsKey(source))
+            {
+                var definition = await SendAsync(new($"SHOW CREATE VIEW {source}", []), null, warns: false, stop);
+                views[source] = Translator.OwnTextIn($"{definition.Rows.First()[0]}") ?? throw new PgException(e.State, e.Message);
+            }
+        }
     }
 
     private async Task<List<(string Name, string Type)>> LookUpAsync(string source, CancellationToken stop) =>

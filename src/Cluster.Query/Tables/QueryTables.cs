@@ -82,6 +82,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         .Where(source => source is { Files.Function: not "read_csv", Reading.IsSampled: true } && _types.ContainsKey(source.Files.Key))
         .Any(source => _inspectWhole.Add(source.Files.Key));
 
+    /// <summary>Returns whether the attempt must begin again, with all rows of all tables inspected.</summary>
+    public bool InspectsAll() => _sources.Values.Any(source => source.Reading.IsSampled && _inspectWhole.Add(source.Files.Key));
+
     /// <summary>Returns whether the query should run again as it was written, so that an error quotes the user's text.</summary>
     public bool EditsLessAfter(DuckDBException failure)
     {

@@ -7,8 +7,8 @@ using static Cluster.Query.TableUses;
 namespace Cluster.Query;
 
 /// <summary>
-/// Chooses the columns of text files that one query reads by the types of their targets: a table's columns, casts or decimals.
-/// It warns of each column that must keep its inferred type, if that may change a value.
+/// Chooses the columns of text files that one query reads by the types of their targets: casts, decimals, and the columns of
+/// tables that they fill or are compared with. It warns of each column that must keep its inferred type, if that may change a value.
 /// </summary>
 internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables, string text, List<DuckDBParameter> parameters)
 {
@@ -16,13 +16,17 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
     private readonly List<(int Place, Func<string, string> Edit)> _edits = [];
     private bool _mustChooseAgain;
 
+    /// <summary>Why a statement that changes a table must not run; null if it may.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>Gives the choices to <see cref="QueryTables"/>. Returns the query's new text, or null if nothing changes.</summary>
     public string? Choose(WorkerRequest request, CheckedQuery query, TableUses uses)
     {
         var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
         var targets = output is null or { Into: [] } ? null : ColumnAssignment.Listed(output);
         var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table");
-        var hasTargets = targets is not null || uses.HasCast || request.DecimalColumns.Count > 0;
+        var readsTables = uses.Sources.Any(node => !IsTextFile(node) && !query.Defined.Contains(Text(node, "table_name")));
+        var hasTargets = targets is not null || readsTables || uses.HasCast || request.DecimalColumns.Count > 0;
         if (request.IsTree || query.Tree is null || !hasTargets || !(hidesTables || uses.Sources.Any(IsTextFile)))
             return null;
 
@@ -31,13 +35,14 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             name => parameters.Exists(parameter => SqlText.IsSameName(parameter.ParameterName, name) && parameter.Value is string),
             targets is null ? null : (name, index) => (output!.Matching == ColumnMatching.ByName
                 ? targets.Find(target => target.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
-                : targets.ElementAtOrDefault(index))?.Type)
+                : targets.ElementAtOrDefault(index))?.ValueType)
         {
             DecimalColumns = request.DecimalColumns,
         };
-        var isFollowed = !hidesTables && QueryTree.IsAnalysable(query.Tree) && flow.Follow(QueryTree.Root(query.Tree));
-        if (!isFollowed && targets?.Exists(target => target.Type.Contains(FileColumn.Text, StringComparison.Ordinal)
-            || target.Type.Contains("DECIMAL", StringComparison.Ordinal)) == true)
+        var isFollowed = !hidesTables && QueryTree.IsAnalysable(query.Tree) && flow.Follow(Described(QueryTree.Root(query.Tree)));
+        var fillsExactly = targets?.Exists(target => target.Type.Contains(FileColumn.Text, StringComparison.Ordinal)
+            || target.Type.Contains("DECIMAL", StringComparison.Ordinal)) == true;
+        if (!isFollowed && fillsExactly && !_found.Values.Any(table => table.IsCompared))
         {
             tables.Warn("The query's form hides which columns of its files fill the table's, so their types were inferred: "
                 + "1.10 may be stored as 1.1. Select the columns by name, or with a plain *.");
@@ -51,16 +56,19 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             foreach (var table in _found.Values)
             {
                 // An ordinary query does not read a large file once more for this.
-                var mayScan = output is not null || table.Source is { Reading.IsSampled: false };
+                var mayScan = output is not null || table.IsCompared || table.Source is { Reading.IsSampled: false };
                 if (output is not null && table.CanRetype(mayScan))
                     KeepShortNumbers(table);
 
-                Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan);
+                Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan, changesTable: targets is not null);
             }
         }
         while (_mustChooseAgain);
 
         return tables.HasTypes || _edits.Count > 0 ? Replace(text, _edits) : null;
+
+        // DESCRIBE must report the types that the query gives.
+        JsonObject Described(JsonObject root) => readsTables && root["from_table"]?["query"] is JsonObject inner ? inner : root;
     }
 
     private static string Stored(string value, string target) => target == FileColumn.Text
@@ -116,23 +124,30 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         }
     }
 
-    private void Choose(Table table, bool canRetype, bool mayScan)
+    private void Choose(Table table, bool canRetype, bool mayScan, bool changesTable)
     {
         var wanted = table.Columns.SelectMany(column => column.WithParts().Select(part => (Column: column, Part: part)))
             .Where(one => one.Part.ExactTarget is not null).ToList();
         var readable = wanted.FindAll(one => canRetype && one.Part.CanTakeTarget && table.CanRead(one.Part));
         var chosen = readable.Select(one => one.Part)
-            .Where(part => part.ExactTarget == FileColumn.Text ? part.Computations.Count == 0 : !part.IsKey).ToHashSet();
+            .Where(part => part.ExactTarget == FileColumn.Text ? part is { Computations.Count: 0, HasOneTarget: true } : !part.IsKey)
+            .ToHashSet();
         var open = table.Columns.FindAll(column => mayScan && table.CanRetype(mayScan) && table.CanRead(column)
             && column is { ExactTarget: not null, Parts: [] } && !chosen.Contains(column));
         var (unchanged, restorable) = Compare(table, open);
         chosen.UnionWith(restorable.Intersect(readable.Select(one => one.Part))
             .Where(column => column.ExactTarget == FileColumn.Text || table.Source is not null));
-        foreach (var (column, part) in wanted.Where(one => !chosen.Contains(one.Part) && !unchanged.Contains(one.Part)))
+        foreach (var (column, part) in wanted.Where(one => !chosen.Contains(one.Part)
+            && (one.Part.IsTextKey || !unchanged.Contains(one.Part))))
         {
-            tables.Warn($"Column '{column.Name}' of {table.Source?.Files.Files[0] ?? Text(table.Node["function"], "function_name")} "
-                + $"{part.Conversion} Insert it into a table before you compute with it, "
-                + "or give its type to read_csv (types) or read_json (columns).");
+            var fault = part.IsTextKey
+                ? $"is compared with a table's text, but is read as {part.Type.Text} here, so it may match other spellings, as 7 does 007."
+                : part.Conversion;
+            var warning = $"Column '{column.Name}' of {table.Source?.Files.Files[0] ?? Text(table.Node["function"], "function_name")} "
+                + $"{fault} Insert it into a table before you compute with it, "
+                + "or give its type to read_csv (types) or read_json (columns).";
+            tables.Warn(warning);
+            Refusal ??= part.IsTextKey && changesTable ? $"{warning} To compare values, cast the table's column." : null;
             foreach (var peer in part.Peers.Where(peer => peer is { ExactTarget: not null, NeedsInferredType: false }))
                 peer.NeedsInferredType = _mustChooseAgain = true;
         }
@@ -216,6 +231,8 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
     /// <summary>A table of text files. One without a source is a call that DuckDB's own reader handles.</summary>
     private sealed record Table(JsonObject Node, QueryTables.Source? Source, string Rows, List<FileColumn> Columns)
     {
+        public bool IsCompared => Columns.Exists(column => column.WithParts().Any(part => part.IsCompared));
+
         public static string Option(Dictionary<string, TypedColumn> types) =>
             $"types = {TableReading.Struct(types.Select(type => new ResultColumn(type.Key, type.Value.ReadAs)))}";
 

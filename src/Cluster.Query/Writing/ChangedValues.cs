@@ -11,7 +11,9 @@ internal sealed class ChangedValues(DuckDBConnection database)
     /// <summary>Returns the expression that converts a value of a type for a column, and counts it if it changes.</summary>
     public string Convert(string value, string type, TargetColumn column)
     {
-        var converted = $"CAST({value} AS {column.Type})";
+        // DuckDB checks the range before it rounds, and 2147483647.6 would become the least INTEGER.
+        var mayWrap = type is "FLOAT" or "DOUBLE" && column.Type is "TINYINT" or "SMALLINT" or "INTEGER";
+        var converted = $"CAST({value}{(mayWrap ? "::BIGINT" : "")} AS {column.Type})";
         if (type is "DOUBLE" or "VARCHAR" && FileColumn.AsDecimal(column.Type) is not null)
         {
             // DuckDB casts the DOUBLE 1234567.89 to 1234567.8899999998, but its text has the digits that were meant.
@@ -20,7 +22,7 @@ internal sealed class ChangedValues(DuckDBConnection database)
             converted = $"coalesce({TypedColumn.Cast(value, column.Type, "TRY_CAST")}, {converted})";
         }
 
-        return type == column.Type || column.Type is "VARCHAR" or "BLOB"
+        return type == column.Type || column.Type is "VARCHAR" or "BLOB" or "JSON"
             ? converted
             : $"CASE WHEN {Count(value, type, column)} >= 0 THEN {converted} END";
     }

@@ -9,7 +9,10 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
     public string Sql(ChangedValues? changes)
     {
         var value = Source is null ? "NULL" : Database.Identifier(Source.Name);
-        value = Source is null || changes is null ? $"CAST({value} AS {Target.Type})" : changes.Convert(value, Source.Type, Target);
+        value = Source is null || changes is null
+            ? $"CAST({value} AS {Target.Type})"
+            : changes.Convert(value, Source.Type, Target with { Type = Target.ValueType });
+        value = Target.Declared is null ? value : $"CAST({value} AS {Target.Type})";
         var refusal = Database.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
         return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {Database.Identifier(Target.Name)}";
     }
@@ -19,7 +22,7 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
         var names = output.Names.Count > 0 ? output.Names : [.. given.Select(column => column.Name)];
         return names.Count == given.Count
             ? [.. given.Zip(names, (column, name) =>
-                new ColumnAssignment(new(name, StoredTypes.InTable(column with { Name = name }, warnings), IsNullable: true), column))]
+                new ColumnAssignment(StoredTypes.InTable(column with { Name = name }, warnings), column))]
             : throw WrongCount(names, $"{given.Count}");
     }
 

@@ -79,18 +79,18 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
         return new WrittenRows(
             new TableFileWriter(database, command, targets, partitions, folder, output.FileBytes).Write($"SELECT {values} {rows}"),
-            isNew ? targets.ConvertAll(column => StoredTypes.Describe(column.Name, new SqlType(column.Type))) : [],
+            isNew ? targets.ConvertAll(one => StoredTypes.Describe(one.Name, new SqlType(one.Type)) with { Declared = one.Declared }) : [],
             [.. _warnings.Union(_changes.Warnings())]);
     }
 
     /// <summary>As a query, VALUES ('007'), (1) would make both values integers before they reach a string column.</summary>
     private string InsertValues(string values)
     {
-        var columns = ColumnAssignment.Listed(output);
+        var columns = ColumnAssignment.Listed(output).ConvertAll(column => column with { Type = column.ValueType });
         Insert(ValuesTable, columns, values);
 
         // Comparing with the values as strings reveals any truncation by the conversion.
-        var converted = columns.FindAll(column => column.Type is not ("VARCHAR" or "BLOB"));
+        var converted = columns.FindAll(column => column.Type is not ("VARCHAR" or "BLOB" or "JSON"));
         if (converted.Count > 0)
         {
             var texts = columns.ConvertAll(column => converted.Contains(column) ? column with { Type = "VARCHAR" } : column);

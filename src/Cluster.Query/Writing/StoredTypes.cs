@@ -10,27 +10,36 @@ internal static class StoredTypes
     /// <summary>DuckDB would write 128-bit integers as DOUBLE. A value with 39 digits fails this cast.</summary>
     private const string WideInteger = "DECIMAL(38,0)";
 
-    /// <summary>Returns the SQL type that a column gets in a table.</summary>
+    /// <summary>Returns the column that a new table gets for a query's.</summary>
     /// <exception cref="QueryException">Delta Lake has no type for its values.</exception>
-    public static string InTable(ResultColumn column, List<string> warnings) => Convert(column.Type, type =>
+    public static TargetColumn InTable(ResultColumn column, List<string> warnings)
     {
-        if (type is "UUID" or "JSON" or "TIME" || type.StartsWith("ENUM(", StringComparison.Ordinal))
-        {
-            warnings.Add($"The column {column.Name} stores {type.Split('(')[0]} values as {Text}, because Delta Lake has no such type.");
-            return Text;
-        }
+        var declared = new SqlType(column.Type)
+            .With(leaf => leaf.IsStoredAsText ? leaf.Text : Stored(leaf.Text), key => Convert(key, Stored));
+        var stored = new SqlType(declared).AsStored();
+        return new(column.Name, stored, IsNullable: true) { Declared = declared == stored ? null : declared };
 
-        return type switch
+        string Stored(string type)
         {
-            "UTINYINT" => "SMALLINT",
-            "USMALLINT" => "INTEGER",
-            "UINTEGER" => "BIGINT",
-            "UBIGINT" => "DECIMAL(20,0)",
-            "HUGEINT" or "UHUGEINT" => WideInteger,
-            "TIMESTAMP_S" or "TIMESTAMP_MS" => "TIMESTAMP",
-            _ => DeltaName(type) is null ? throw Refusal(column, type, "a Delta Lake table") : type,
-        };
-    });
+            if (new SqlType(type).IsStoredAsText || type.StartsWith("ENUM(", StringComparison.Ordinal))
+            {
+                warnings.Add(
+                    $"The column {column.Name} stores {type.Split('(')[0]} values as {Text}, because Delta Lake has no such type.");
+                return Text;
+            }
+
+            return type switch
+            {
+                "UTINYINT" => "SMALLINT",
+                "USMALLINT" => "INTEGER",
+                "UINTEGER" => "BIGINT",
+                "UBIGINT" => "DECIMAL(20,0)",
+                "HUGEINT" or "UHUGEINT" => WideInteger,
+                "TIMESTAMP_S" or "TIMESTAMP_MS" => "TIMESTAMP",
+                _ => DeltaName(type) is null ? throw Refusal(column, type, "a Delta Lake table") : type,
+            };
+        }
+    }
 
     /// <summary>Returns the SQL type that a column gets in a single Parquet file.</summary>
     /// <exception cref="QueryException">DuckDB's writer would change its values.</exception>

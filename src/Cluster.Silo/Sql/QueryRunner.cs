@@ -72,7 +72,7 @@ internal sealed class QueryRunner(
         {
             Plan = answer.Plan! with { Reason = answer.Plan.Reason + bound.Notes },
             ReadsTables = bound.Question.Inputs?.Tables.Count > 0,
-            Warnings = [.. answer.Warnings ?? [], .. bound.StreamViews.Select(view => view.Warning).OfType<string>()],
+            Warnings = [.. answer.Warnings ?? [], .. bound.Warnings],
             Error = answer.Error is { } error && bound.Question.Text != question.Text
                 ? MarkedPlace.Move(error, question.Text)
                 : answer.Error,

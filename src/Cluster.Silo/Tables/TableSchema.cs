@@ -18,9 +18,17 @@ internal sealed record TableColumn(string Name, string Type, bool IsNullable = t
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? FieldId { get; init; }
 
-    /// <summary>The type as DuckDB names it.</summary>
+    /// <summary>The SQL type, if it has a part such as TIME that Delta Lake lacks. The files hold that part as text.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DeclaredType { get; init; }
+
+    /// <summary>The type in the files, as DuckDB names it.</summary>
     [JsonIgnore]
     public string SqlType => TableTypes.ToSql(Type, Name);
+
+    /// <summary>The type that a query sees.</summary>
+    [JsonIgnore]
+    public string QueryType => DeclaredType ?? SqlType;
 
     [JsonIgnore]
     public bool IsNested => Type.StartsWith('{');

@@ -3,12 +3,16 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
 using Cluster.Shared;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Tables;
 
 /// <summary>Builds and reads the types of <see cref="TableColumn"/>. A table's schema is a struct type.</summary>
 internal static partial class TableTypes
 {
+    /// <summary>The key of <see cref="TableColumn.DeclaredType"/> in a field's metadata.</summary>
+    private const string Declared = "cluster.type";
+
     public static string Array(string element) =>
         new JsonObject { ["type"] = "array", ["elementType"] = NodeOf(element), ["containsNull"] = true }.ToJsonString();
 
@@ -23,7 +27,7 @@ internal static partial class TableTypes
             ["name"] = column.Name,
             ["type"] = NodeOf(column.Type),
             ["nullable"] = column.IsNullable,
-            ["metadata"] = new JsonObject(),
+            ["metadata"] = column.DeclaredType is { } declared ? new JsonObject { [Declared] = declared } : new JsonObject(),
         });
         return new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. fields]) }.ToJsonString();
     }
@@ -36,6 +40,7 @@ internal static partial class TableTypes
                 StoredName = !isMapped ? null : (string?)field?["metadata"]?["delta.columnMapping.physicalName"]
                     ?? throw new TableException($"It uses column mapping, but the column '{field?["name"]}' has no physical name."),
                 FieldId = isMapped ? (int?)field?["metadata"]?["delta.columnMapping.id"] : null,
+                DeclaredType = isMapped ? null : DeclaredTypeOf(field),
             })]
             : throw new TableException("A struct in the schema has no fields.");
 
@@ -82,6 +87,13 @@ internal static partial class TableTypes
 
         string Field(TableColumn field) => $"{DoubleQuotes.Around(field.StoredName ?? field.Name)} {ToSql(field.Type, column, isMapped)}";
     }
+
+    /// <summary>Ignores a declaration that does not fit the stored type, as after another engine has changed that type.</summary>
+    private static string? DeclaredTypeOf(JsonNode? field) =>
+        field?["metadata"]?[Declared] is JsonValue text && new SqlType($"{text}") is var declared
+        && declared.AsStored() == ToSql(TextOf(field["type"]), $"{field["name"]}")
+            ? declared.With(leaf => leaf.Text)
+            : null;
 
     private static JsonNode NodeOf(string type) => type.StartsWith('{') ? JsonNode.Parse(type)! : JsonValue.Create(type);
 

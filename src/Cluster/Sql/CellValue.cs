@@ -49,6 +49,8 @@ internal static class CellValue
             DateTimeOffset time when target == typeof(DateTime) => time.UtcDateTime,
             DateOnly date when target == typeof(DateTime) => date.ToDateTime(TimeOnly.MinValue),
             TimeOnly time when target == typeof(TimeSpan) => time.ToTimeSpan(),
+            TimeOnly time when target == typeof(string) => time.ToString("HH:mm:ss.FFFFFF", CultureInfo.InvariantCulture),
+            Guid id when target == typeof(string) => id.ToString(),
             string { Length: 1 } letter when target == typeof(char) => letter[0],
             string digits when target == typeof(decimal) => ParseDecimal(digits),
             _ => Number(value, target),

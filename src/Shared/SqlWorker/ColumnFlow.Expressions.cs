@@ -7,6 +7,13 @@ internal sealed partial class ColumnFlow
 {
     private static readonly string[] NoColumns = ["filename", "current_date", "current_time", "current_timestamp", "localtimestamp"];
 
+    /// <summary>Functions whose result has the type of their first argument.</summary>
+    private static readonly string[] SameType =
+    [
+        "min", "max", "any_value", "first", "last", "arg_min", "arg_max", "min_by", "max_by", "first_value", "last_value", "lag", "lead",
+        "regexp_replace", "regexp_extract", "translate", "reverse",
+    ];
+
     private static readonly Value Other = new("", []);
 
     private static void Compute(Flow flow)
@@ -35,13 +42,18 @@ internal sealed partial class ColumnFlow
         arguments.SelectMany(argument => argument.Flows).ToList() is var flows
         && flows.TrueForAll(flow => flow is { Route: not Route.CastToText, Column.Parts: [] })
             ? new Value(type, [.. flows.Select(flow => flow.Via(Route.StringFunction)).Distinct()])
+            {
+                IsDeclared = arguments.Exists(argument => argument.IsDeclared),
+            }
             : Computed(arguments);
 
     /// <summary>COALESCE or CASE. Beside a number, a column stays a number.</summary>
-    private static Value Choice(List<Value> choices) =>
-        choices.TrueForAll(choice => choice.Type is FileColumn.Text or "NULL" || choice.IsFromFiles)
-            ? Strings(choices, "")
-            : Computed(choices);
+    private static Value Choice(List<Value> choices)
+    {
+        var isText = choices.TrueForAll(choice => choice.Type is FileColumn.Text or "NULL" || choice.IsFromFiles);
+        var value = isText ? Strings(choices, "") : Computed(choices);
+        return choices.Find(choice => choice.IsDeclared) is { } declared ? value with { Type = declared.Type, IsDeclared = true } : value;
+    }
 
     /// <summary>A field of a struct, or an element of a list or map.</summary>
     private static Value Part(Value whole, string? field)
@@ -53,7 +65,9 @@ internal sealed partial class ColumnFlow
             return new Value(found.Type.Text, [new Flow(found)]) { Name = field ?? "" };
         }
 
-        return Computed([whole]) with { Name = field ?? "" };
+        var type = new SqlType(whole.IsDeclared ? whole.Type : "");
+        var inner = type.Children.FirstOrDefault(child => type.Kind != SqlType.Nesting.Struct || SqlText.IsSameName(field, child.Name));
+        return Computed([whole]) with { Name = field ?? "", Type = inner?.Text ?? "", IsDeclared = inner is not null };
     }
 
     private static Value Cast(JsonNode cast, Value value)
@@ -79,7 +93,7 @@ internal sealed partial class ColumnFlow
             }
         }
 
-        return new Value(type, [.. flows]);
+        return new Value(type, [.. flows]) { IsDeclared = value.IsDeclared };
     }
 
     private static void NotePeers(Value left, Value right)
@@ -88,18 +102,38 @@ internal sealed partial class ColumnFlow
         columns.ForEach(column => column.Peers.UnionWith(columns.Where(other => other != column)));
     }
 
-    /// <summary>Records an equality comparison.</summary>
-    private void Match(Value left, Value right)
+    /// <summary>The fields of a row such as <c>(a, b)</c>, or else the expression itself.</summary>
+    private static List<JsonNode> Fields(JsonNode node) => Text(node, "function_name") == "row" ? Items(node, "children") : [node];
+
+    /// <summary>Records a comparison. One of order has no text as its target, because DuckDB refuses to order text and numbers.</summary>
+    private void Match(Value left, Value right, bool isOrder = false)
     {
         foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
         {
+            var takesType = other.IsDeclared && flow is { Route: < Route.CastToText, Column.Parts: [] }
+                && flow.Column.IsMoreExact(other.Type) && (!isOrder || FileColumn.AsDecimal(other.Type) is not null);
+            if (takesType)
+            {
+                flow.Column.IsKey = true;
+                _compared.Add((flow, other.Type));
+                continue;
+            }
+
             // '2026-01-15' and 'true' mean a date and a boolean, however the file writes them.
             var meansValue = other.Literal is { } literal && (flow.Column.IsTime || bool.TryParse(literal, out _));
             var isCast = flow.AsksForText;
-            if (meansValue || flow.Route == Route.Computed || flow.Column.Parts.Length > 0 || (targetOf is null && !isCast)
-                || (other.Type != FileColumn.Text && flow.Place is not null))
+            var isText = other.Type == FileColumn.Text;
+            var isPlainQuery = targetOf is null && !isCast;
+            if (isOrder || meansValue || flow.Route == Route.Computed || flow.Column.Parts.Length > 0
+                || (!isText && (isPlainQuery || flow.Place is not null)))
             {
                 Compute(flow);
+                continue;
+            }
+
+            if (isPlainQuery)
+            {
+                _shown.Add(flow);
                 continue;
             }
 
@@ -152,11 +186,17 @@ internal sealed partial class ColumnFlow
     {
         var results = Query(node["subquery"]!["node"]!, scope);
         if (node["child"] is not { } tested)
-            return Text(node, "subquery_type") == "SCALAR" && results is [var only] ? new Value(only.Type, only.Flows) : Other;
-
-        if (Text(node, "comparison_type") == "COMPARE_EQUAL" && results is [var key])
         {
-            Match(Expression(tested, scope), key);
+            return Text(node, "subquery_type") == "SCALAR" && results is [var only]
+                ? new Value(only.Type, only.Flows) { IsDeclared = only.IsDeclared }
+                : Other;
+        }
+
+        if (Text(node, "comparison_type") == "COMPARE_EQUAL" && Fields(tested).Count == results.Count)
+        {
+            foreach (var (field, key) in Fields(tested).Zip(results))
+                Match(Expression(field, scope), key);
+
             return Other;
         }
 
@@ -167,21 +207,42 @@ internal sealed partial class ColumnFlow
     {
         // In price.round(), the column is parsed as a schema.
         _isIncomplete |= Text(call, "schema") is not ("" or "main" or "pg_catalog");
-        List<JsonNode> operands = call["left"] is { } left ? [left, call["right"]!] : Items(call, "children");
+        List<JsonNode> operands = call["left"] is { } left ? [left, call["right"]!]
+            : call["input"] is { } input ? [input, call["lower"]!, call["upper"]!]
+            : Items(call, "children");
+        var name = Text(call, "function_name") is { Length: > 0 } function ? function : Text(call, "type");
+        if (name is "COMPARE_EQUAL" or "COMPARE_NOTEQUAL" or "COMPARE_DISTINCT_FROM" or "COMPARE_NOT_DISTINCT_FROM"
+            && Fields(operands[0]).Count == Fields(operands[1]).Count)
+        {
+            foreach (var (one, other) in Fields(operands[0]).Zip(Fields(operands[1])))
+                Match(Expression(one, scope), Expression(other, scope));
+
+            return Other;
+        }
+
         var arguments = operands.ConvertAll(operand => Expression(operand, scope));
         Items(call, "partitions").ForEach(key => Group(Expression(key, scope)));
-        call.Where(part => part.Key is not ("left" or "right" or "children" or "partitions")).ToList()
+        call.Where(part => part.Key is not ("left" or "right" or "input" or "lower" or "upper" or "children" or "partitions")).ToList()
             .ForEach(part => Operands(part.Value, scope));
-        switch (Text(call, "function_name") is { Length: > 0 } function ? function : Text(call, "type"), arguments)
+        switch (name, arguments)
         {
-            case ("OPERATOR_IS_NULL" or "OPERATOR_IS_NOT_NULL" or "count", _) when targetOf is not null:
-                arguments.Where(_ => (bool?)call["distinct"] == true).ToList().ForEach(Group);
+            case ("OPERATOR_IS_NULL" or "OPERATOR_IS_NOT_NULL" or "count", _):
+                if (targetOf is null)
+                    _shown.AddRange(arguments.SelectMany(argument => argument.Flows));
+                else if ((bool?)call["distinct"] == true)
+                    arguments.ForEach(Group);
+
                 return Other;
-            case ("COMPARE_EQUAL" or "COMPARE_NOTEQUAL" or "COMPARE_IN" or "COMPARE_NOT_IN" or "COMPARE_DISTINCT_FROM"
-                or "COMPARE_NOT_DISTINCT_FROM" or "~~" or "!~~" or "~~*" or "!~~*" or "starts_with" or "ends_with",
+            case ("COMPARE_IN" or "COMPARE_NOT_IN" or "~~" or "!~~" or "~~*" or "!~~*" or "starts_with" or "ends_with",
                 [var tested, .. var others]):
                 others.ForEach(other => Match(tested, other));
                 return Other;
+            case ("COMPARE_LESSTHAN" or "COMPARE_LESSTHANOREQUALTO" or "COMPARE_GREATERTHAN" or "COMPARE_GREATERTHANOREQUALTO"
+                or "COMPARE_BETWEEN", [var tested, .. var bounds]) when arguments.Exists(argument => argument.IsDeclared):
+                bounds.ForEach(bound => Match(tested, bound, isOrder: true));
+                return Other;
+            case (_, [{ IsDeclared: true } first, ..]) when SameType.Contains(name):
+                return Computed(arguments) with { Type = first.Type, IsDeclared = true };
             case ("nullif", [var value, var excluded]):
                 Match(value, excluded);
                 return Choice(arguments);

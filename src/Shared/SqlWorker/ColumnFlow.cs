@@ -9,6 +9,11 @@ namespace Cluster.Sql.Protocol;
 internal sealed partial class ColumnFlow(
     Func<JsonObject, IEnumerable<FileColumn>?> columnsOf, Func<string, bool> isTextParameter, Func<string, int, string?>? targetOf)
 {
+    /// <summary>The comparisons with a table's column, and its type.</summary>
+    private readonly List<(Flow Flow, string Type)> _compared = [];
+
+    /// <summary>The uses that need the inferred type, unless the column takes the type of a table's.</summary>
+    private readonly List<Flow> _shown = [];
     private bool _isIncomplete;
 
     /// <summary>How a column's values have been transformed so far.</summary>
@@ -47,11 +52,28 @@ internal sealed partial class ColumnFlow(
                 else if (type is not null)
                     flow.Column.StoreAs(new SqlType(type));
 
-                if (type is null || (flow.Route > Route.Combined && type != FileColumn.Text))
+                if (type is null)
+                    _shown.Add(flow);
+                else if (flow.Route > Route.Combined && type != FileColumn.Text)
                     Compute(flow);
             }
         }
 
+        // Text goes first, because it serves other targets too.
+        foreach (var (flow, type) in _compared.OrderBy(comparison => comparison.Type != FileColumn.Text))
+        {
+            if (type == FileColumn.Text || flow.Column.Targets.IsSubsetOf([type]))
+            {
+                flow.Column.Targets.Add(type);
+                flow.Column.IsCompared = true;
+            }
+            else
+            {
+                Compute(flow);
+            }
+        }
+
+        _shown.FindAll(flow => !flow.Column.IsCompared).ForEach(Compute);
         return !_isIncomplete;
     }
 
@@ -110,8 +132,10 @@ internal sealed partial class ColumnFlow(
             }
             else if (!ignoresOrder || modifiers.Count > 1)
             {
-                Items(modifier, "orders").SelectMany(order => Ordered(order["expression"]!, scope)).SelectMany(value => value.Flows)
-                    .Where(flow => flow.Route != Route.CastToText).ToList().ForEach(Compute);
+                var sorted = Items(modifier, "orders").SelectMany(order => Ordered(order["expression"]!, scope))
+                    .SelectMany(value => value.Flows).Where(flow => flow.Route != Route.CastToText).ToList();
+                sorted.FindAll(flow => flow.Place is not null).ForEach(Compute);
+                _shown.AddRange(sorted);
             }
         }
 
@@ -217,6 +241,7 @@ internal sealed partial class ColumnFlow(
         return columnsOf(table)?.Select(column => new Value(column.Type.Text, column.IsInferred ? [new Flow(column)] : [])
         {
             Name = column.Name,
+            IsDeclared = !column.IsInferred,
         }).ToList() ?? [new Value("", []) { Name = null }];
     }
 
@@ -288,6 +313,9 @@ internal sealed partial class ColumnFlow(
 
         /// <summary>The text of a string literal, or an empty one for a string parameter.</summary>
         public string? Literal { get; init; }
+
+        /// <summary>Whether its type comes from a table's column, and was not inferred from text.</summary>
+        public bool IsDeclared { get; init; }
 
         public bool IsFromFiles => Flows.Length > 0 && Array.TrueForAll(Flows, flow => flow.Route != Route.Computed);
 

@@ -40,6 +40,15 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     /// <summary>Whether rows are grouped or matched by it.</summary>
     public bool IsKey { get; set; }
 
+    /// <summary>Whether it is compared with a table's column whose type holds more than the inferred one. That type is a target.</summary>
+    public bool IsCompared { get; set; }
+
+    /// <summary>Whether it is compared with a table's text. With the inferred type, DuckDB would convert that text instead.</summary>
+    public bool IsTextKey => IsCompared && ExactTarget == Text;
+
+    /// <summary>Whether all its targets, and all values that it is tested for equality with, have one type.</summary>
+    public bool HasOneTarget => Targets.Count == 1 && ComparedWith.IsSubsetOf(Targets);
+
     /// <summary>Whether an INSERT or a TRY_CAST converts it. These must see the values that do not fit.</summary>
     public bool HasCheckedTarget { get; set; }
 
@@ -53,8 +62,7 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     public string? ExactTarget => Targets.Contains(Text) && IsMoreExact(Text) ? Text : Targets.FirstOrDefault(IsMoreExact);
 
     /// <summary>Whether the query keeps its meaning with the target's type, apart from <see cref="Computations"/>.</summary>
-    public bool CanTakeTarget => !NeedsInferredType && Targets.Count == 1 && ComparedWith.IsSubsetOf(Targets)
-        && (Parts.Length == 0 || (!IsPart && !IsTakenApart));
+    public bool CanTakeTarget => !NeedsInferredType && (HasOneTarget || IsTextKey) && (Parts.Length == 0 || (!IsPart && !IsTakenApart));
 
     /// <summary>Whether the query selects a field or an element of it.</summary>
     public bool IsTakenApart { get; set; }
@@ -104,7 +112,8 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
         }
     }
 
-    private bool IsMoreExact(string target) => target == Text
+    /// <summary>Whether a type holds more of the file's text than the inferred type does.</summary>
+    public bool IsMoreExact(string target) => target == Text
         ? type.Text != Text
         : type.Text is "DOUBLE" or "JSON" && (target is "BIGINT" or "DECIMAL" || AsDecimal(target)?.Precision > DoubleDigits);
 }

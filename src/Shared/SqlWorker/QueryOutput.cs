@@ -49,7 +49,15 @@ internal enum ColumnMatching
     KnownNames,
 }
 
-internal sealed record TargetColumn(string Name, string Type, bool IsNullable);
+/// <summary>A column of a table, with the type that its data files have.</summary>
+internal sealed record TargetColumn(string Name, string Type, bool IsNullable)
+{
+    /// <summary>The column's own type, if the files hold its values as text.</summary>
+    public string? Declared { get; init; }
+
+    /// <summary>The type that a value must fit.</summary>
+    internal string ValueType => Declared ?? Type;
+}
 
 /// <summary>The result of a worker's write.</summary>
 /// <param name="Files">The files. A table gets no empty ones.</param>
@@ -58,7 +66,11 @@ internal sealed record TargetColumn(string Name, string Type, bool IsNullable);
 internal sealed record WrittenRows(IReadOnlyList<WrittenFile> Files, IReadOnlyList<WrittenColumn> Columns, IReadOnlyList<string> Warnings);
 
 /// <summary>A column, or a part of a nested one. Its type is one of Delta Lake's, or array, map or struct with children.</summary>
-internal sealed record WrittenColumn(string Name, string Type, IReadOnlyList<WrittenColumn> Children);
+internal sealed record WrittenColumn(string Name, string Type, IReadOnlyList<WrittenColumn> Children)
+{
+    /// <inheritdoc cref="TargetColumn.Declared"/>
+    public string? Declared { get; init; }
+}
 
 /// <summary>A file, by its path from <see cref="QueryOutput.Folder"/>. Values are in DuckDB's notation, by column name.</summary>
 internal sealed record WrittenFile(string Path, long Rows)

@@ -46,6 +46,8 @@ internal sealed class SqlType
 
     public IReadOnlyList<SqlType> Children => _children;
 
+    public bool IsStoredAsText => Text is "TIME" or "UUID" or "JSON";
+
     /// <summary>Whether a type is this one, or occurs within it.</summary>
     public bool Has(string type) =>
         Text == type || Array.Exists(_children, child => child.Has(type) || (_nesting == Nesting.Map && child._name == type));
@@ -67,6 +69,9 @@ internal sealed class SqlType
         Nesting.Map => $"MAP({key?.Invoke(_children[0]._name) ?? _children[0]._name}, {_children[0].With(leaf, key)})",
         _ => $"STRUCT({string.Join(", ", _children.Select(field => $"{SqlText.Identifier(field._name)} {field.With(leaf, key)}"))})",
     };
+
+    /// <summary>The type with text in place of the types that Delta Lake lacks, and that a table therefore only declares.</summary>
+    public string AsStored() => With(leaf => leaf.IsStoredAsText ? "VARCHAR" : leaf.Text);
 
     /// <summary>A value of this type in JSON.</summary>
     public string Example(Func<SqlType, string> leaf) => _nesting switch

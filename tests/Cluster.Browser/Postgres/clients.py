@@ -247,7 +247,7 @@ def check_settings():
 
 def check_writes():
     connection = connect()
-    same("CREATE TABLE", connection.execute("CREATE TABLE notes AS SELECT 1 AS id, 'a' AS note").statusmessage)
+    same("SELECT 1", connection.execute("CREATE TABLE notes AS SELECT 1 AS id, 'a' AS note").statusmessage)
     try:
         same(1, connection.execute("INSERT INTO public.notes VALUES (%s, %s)", (2, "1.50")).rowcount)
         fails("25001", connection.execute, "BEGIN; INSERT INTO notes VALUES (3, 'in a block')")

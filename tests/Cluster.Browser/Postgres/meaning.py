@@ -1,6 +1,6 @@
 """Sends the same statements to Cluster and to PostgreSQL. Arguments: a check, the two ports, and for some checks a seed and a count."""
-import math, random, re, sys
-from datetime import date
+import math, pathlib, random, re, sys, tempfile, uuid
+from datetime import date, time
 from decimal import Decimal
 
 import psycopg
@@ -34,7 +34,8 @@ GRAMMAR = {
     "S": ("seen ; paid ; timestamp '2026-01-31 23:59:59.5' ; timestamptz '2026-03-29 02:30:00+02'",
           "S + V ; S - V ; D + V ; V + S ; date_trunc('month', S) ; date_trunc('week', D) ; date_trunc('second', S) ; D::timestamp ;"
           "S at time zone 'Europe/Oslo' ; S at time zone 'UTC' ; S::text::timestamp ; S + '1 day' ; to_timestamp(F)"),
-    "V": ("interval '1 month' ; interval '-36 hours' ; interval '1 year 2 days 03:04:05.6' ; interval '2' day",
+    "V": ("interval '1 month' ; interval '-36 hours' ; interval '1 year 2 days 03:04:05.6' ; interval '2' day ; interval '1 day -1 hour' ;"
+          "interval '23 hours'",
           "S - S ; V + V ; V - V ; - V ; V * I ; (I || ' days')::interval ; S::time - S::time"),
     "B": ("fresh ; true ; null::bool",
           "I = I ; I < N ; N = N ; N >= F ; F = F ; F = 0.1 ; T < T ; T = T ; D < S ; S > '2026-01-02' ; V > V ; V = V ; B and B or not B ;"
@@ -72,7 +73,34 @@ select sum(qty) over (order by id rows between 1 preceding and current row), nti
 select 2^3^2, -2^2, 1<-1, 7*-1, not 1 = 2 is true, 'a' || 1 + 2, e'a\tb''', $$'$$, '\x00ff'::bytea, '{"a": 1}'::jsonb, .5 x
 select interval '-00:30:00', interval '1m', interval '2 mons -3 days 100:00', interval '-1.5 secs', interval '1 week', '1:30'::time
 select floor(extract(epoch from seen) / 300) * 300 as time, avg(qty) from goods group by 1 order by 1
+select var_pop('nan'::float8), stddev_pop('inf'::real), var_pop(1::float8), (-2147483648.4)::float8::int, 2.5::float8::smallint
 select "_"."id" from (select * from "public"."goods" "$Table") "_" where ((select 1) + 1) in ((select 2)) order by "_"."id"
+"""
+DECLARED = """
+create table scratch (id int, starts time, badge uuid, doc json, breaks time[])
+insert into scratch values (1, '9:00', 'A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11', '{"a": 1}', '{9:30}'), (2, '17:00:00', null, null, null)
+select id, doc::text from scratch where starts <= '17:00' order by starts desc
+select id from scratch where badge = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' and '09:30' = any(breaks)
+select data_type from information_schema.columns where table_name = 'scratch' and column_name in ('starts', 'badge', 'doc') order by 1
+update scratch set starts = starts + interval '1 hour', doc = '[]'::jsonb where id = 1
+delete from scratch where starts > '12:00'
+"""
+
+# A question mark in INTERVALS stands for these rows. Two have the same length in different forms.
+LENGTHS = """(values (1, interval '1 day -06:30'), (2, interval '18 hours'), (3, interval '17:30'), (5, null),
+    (4, interval '1 month -29 days -7 hours'), (6, interval '-1 day 44 hours')) s(id, span)"""
+INTERVALS = """
+select id, span > interval '20 hours', span = '17:30', span between '17:00' and '18:00', span in ('17:00', '20:00') from ? order by id
+select id, extract(day from greatest(span, '18 hours')), least(span, null, '19 hours'), nullif(span, '17:30') from ? order by span, id
+select min(span), extract(hour from max(span)), count(distinct span) from ?
+select span, count(*), count(span), rank() over (order by span) from ? group by 1 having span > '17:00' order by span desc
+select extract(epoch from span * 2), max(span * 2) from ? group by span * 2 order by span * 2
+select distinct span from ? order by 1
+select distinct on (span) id from ? order by span, id desc
+select id, count(*) over (partition by span), sum(id) over (order by span) from ? order by id
+select id from ? join (values (interval '17:30')) o(span) using (span) where span in (select interval '1 day -06:30') order by id
+select span from ? union all select '19 hours' order by 1
+select array_position(array[span], '17:30'), array[span] < '{19:00}', interval '18:30' > all(array[span]) from ? order by id
 """
 WRITES = """
 create table scratch as select id, qty / 2 as half, price, city from goods
@@ -94,7 +122,7 @@ def answer(connection, query, values=None):
     try:
         cursor = connection.execute(query, values, binary=len(query) % 2)
         if cursor.description is None:
-            return cursor.statusmessage if not query.startswith("create") else None
+            return cursor.statusmessage
         # Cluster has one type for strings.
         columns = [(column.name, 25 if column.type_code == 1043 else column.type_code) for column in cursor.description]
         return columns, [list(map(plain, row)) for row in cursor]
@@ -151,6 +179,8 @@ def check_everyday():
                   "select id from goods where city = 1", "select id from goods where qty", "select id as a, a + 1 from goods",
                   "select id from goods a, goods b", "select 2147483647 + id from goods", "select price::text::int from goods"]:
         assert both(lambda connection: isinstance(answer(connection, query), Exception)), query
+    for query in "select 2147483647.6::float8::int", "select 32767.6::real::smallint", "update goods set id = max(id)":
+        same_error(query)
     assert answer(OURS, "select count(*) over (order by price range 5.25 preceding) from goods").sqlstate == "42804"
 
 
@@ -158,6 +188,70 @@ def check_writes():
     for statement in WRITES.strip().splitlines():
         same(statement)
         same("select * from scratch order by id")
+
+
+def same_error(query):
+    both(lambda connection: answer(connection, query).sqlstate)
+
+
+def check_declared():
+    for statement in DECLARED.strip().splitlines():
+        same(statement)
+        same("select * from scratch order by id")
+    same("select id from scratch where badge = %s and starts = %s", [uuid.UUID("a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"), time(10)])
+    for column, value in ("badge", "not a uuid"), ("doc", '{"a": '), ("doc", "[1,]"):
+        same_error(f"insert into scratch ({column}) values ('{value}')")
+    for options in "(format binary)", "":
+        for connection in OURS, REAL:
+            with connection.cursor().copy(f"copy (select id + 1, starts, badge, doc from scratch) to stdout {options}") as copy:
+                content = b"".join(copy)
+            with connection.cursor().copy(f"copy scratch (id, starts, badge, doc) from stdin {options}") as copy:
+                copy.write(content)
+        same("select * from scratch order by id, breaks")
+
+
+def check_views():
+    """PostgreSQL lets no type change under a view, so the referee is the view's own query."""
+    def rows(query, connection=OURS):
+        return connection.execute(query).fetchall()
+
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "jan.csv").write_text("who,hours\nada,8\nbob,7\n")
+        totals = f"select who, sum(hours), max(hours) /* a\r\n* FROM */ from '{folder}/*.csv'\ngroup by who"
+        OURS.execute("create table scratch (p numeric(10, 2), q int)")
+        views = {"totals (who, total)": totals, "costs": "select p * q from scratch", "amounts": "select q from scratch",
+                 "longest": "select max(total) from totals"}
+        try:
+            for name, query in views.items():
+                OURS.execute(f"create view {name} as {query}")
+            assert rows("select * from longest") == [(8,)]
+            pathlib.Path(folder, "feb.csv").write_text("who,hours\nada,0.4\nbob,7.5\n")
+            OURS.execute("create or replace table scratch as select 0.0049::numeric(10, 4) as p, 1000 as q")
+
+            assert rows("select * from totals order by 1") == rows(f"{totals} order by 1") == [("ada", 8.4, 8), ("bob", 14.5, 7.5)]
+            assert rows("with scratch as (select 1) select * from longest, costs") == [(14.5, Decimal("4.9"))]
+            duck = psycopg.connect(URLS[0], dbname="cluster", autocommit=True)
+            assert rows("from amounts", duck) == [(1000,)]
+            for connection, query in (duck, "from totals"), (duck, "from costs"), (OURS, "create view other as select * from costs"):
+                assert "SHOW CREATE VIEW" in str(answer(connection, query)), query
+            assert "-- create view costs as select p * q from scratch\n" in rows("show create view costs")[0][0]
+            OURS.execute("create or replace view costs as select p * q from scratch")
+            assert rows("from costs", duck) == [(Decimal("4.9"),)]
+        finally:
+            for name in views:
+                OURS.execute(f"drop view if exists {name.split()[0]}")
+
+        # The first rows of this file suggest integers.
+        pathlib.Path(folder, "late.csv").write_text("n\n" + "1\n" * 200_000 + "0.5\n")
+        late = answer(OURS, f"select sum(n) from '{folder}/late.csv'")
+        assert "read_csv (types)" in str(late) or late[1] == [[200_000.5]], late
+
+
+def check_intervals():
+    for query in INTERVALS.strip().splitlines():
+        same(query.replace("?", LENGTHS))
+    same("select interval '1 day' intersect select interval '24 hours'")
+    assert answer(OURS, f"select span from {LENGTHS} except select '17:30'").sqlstate == "0A000"
 
 
 def check_sqlalchemy():

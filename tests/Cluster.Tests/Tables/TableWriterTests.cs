@@ -36,6 +36,17 @@ public sealed class TableWriterTests(TableSilos silos) : TableTest
             silos.WriteAsync(Name, WriteMode.Create, Enumerable.Range(0, 10_001).Select(id => new Visit(id)), "Id"));
     }
 
+    [Theory]
+    [InlineData("TIME", "9:00", "25:00")]
+    [InlineData("UUID", "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "A0EEBC99")]
+    [InlineData("JSON", "[1]", "[1")]
+    public async Task Write_TextThatIsNotOfTheDeclaredType_IsRefused(string type, string fit, string unfit)
+    {
+        var table = await silos.CreateAsync(new TableColumn("value", "string") { DeclaredType = type });
+
+        await AssertRefusedAsync($"is {type}, and cannot hold '{unfit}'", () => silos.WriteAsync(table, WriteMode.Append, [fit, unfit]));
+    }
+
     [Fact]
     public async Task Write_RecordsThatDoNotFit_IsRefusedByName()
     {

@@ -210,6 +210,8 @@ internal static class ParquetColumns
             var ticks = TicksOf(time.Precision);
             return type == typeof(TimeOnly) ? Make(nameof(AsTime), stored, ticks)
                 : type == typeof(TimeSpan) ? Make(nameof(AsSpan), stored, ticks)
+                : type == typeof(string) && Make(nameof(AsTime), stored, ticks) is Func<long, TimeOnly> read
+                    ? (long count) => (string)CellValue.As(read(count), type)!
                 : null;
         }
 
@@ -223,6 +225,9 @@ internal static class ParquetColumns
 
         if (stored == type)
             return Make(nameof(Same), stored);
+
+        if (stored == typeof(Guid) && type == typeof(string))
+            return (Guid id) => id.ToString();
 
         if (stored == typeof(ReadOnlyMemory<char>))
         {

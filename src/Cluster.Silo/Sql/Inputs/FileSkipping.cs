@@ -29,7 +29,9 @@ internal static class FileSkipping
         {
             FilterKind.IsNull => file => file.Of(tested).Nulls != 0,
             FilterKind.IsNotNull => file => file.MayHaveValue(tested),
-            _ when Constant(filter.Value!, tested.Type) is { } value =>
+
+            // The bounds are those of the text, and a declared type compares otherwise.
+            _ when tested.DeclaredType is null && Constant(filter.Value!, tested.Type) is { } value =>
                 file => file.MayHaveValue(tested) && MayHold(filter.Kind, file.Of(tested), value),
             _ => _ => true,
         };

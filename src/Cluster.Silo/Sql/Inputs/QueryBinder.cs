@@ -15,7 +15,17 @@ namespace Cluster.Silo.Sql.Inputs;
 /// <param name="StreamViews">The streams' views that it reads.</param>
 /// <param name="Notes">Sentences about its tables, for the plan.</param>
 internal sealed record BoundQuery(
-    SqlQuestion Question, OrderedDictionary<string, SqlQuestion> Views, IReadOnlyList<NamedTable> StreamViews, string Notes);
+    SqlQuestion Question, OrderedDictionary<string, SqlQuestion> Views, IReadOnlyList<NamedTable> StreamViews, string Notes)
+{
+    /// <summary>Release 0.4.0 stored a view of the database postgresql in this form, without the types on which its casts rely.</summary>
+    public IEnumerable<string> Warnings => StreamViews.Select(view => view.Warning).OfType<string>().Concat(
+        from view in Views
+        let text = view.Value.Text
+        where text.StartsWith("SELECT * FROM (", StringComparison.Ordinal) && text.Contains(") _q(\"", StringComparison.Ordinal)
+        where text.Contains("CAST(", StringComparison.Ordinal) && text.Contains(" AS _t", StringComparison.Ordinal)
+        select $"The view {view.Key} is from an earlier release, and rounds to the types that its tables and files had then. "
+            + "Create it again in the database postgresql.");
+}
 
 /// <summary>
 /// Resolves the names of one query: lists its store paths, chooses its tables' files, and replaces catalog views with their text.

@@ -81,7 +81,7 @@ internal sealed class TableInputs(DeltaTables logs)
         var mapping = table.State.ColumnMapping;
         return new PinnedTable(
             name,
-            [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))],
+            [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.QueryType))],
             [.. partitions.Select(column => column.Name)],
             pinned)
         {

@@ -40,7 +40,7 @@ internal static class TableDescriptions
 
         string Define(TableSchema schema)
         {
-            var columns = schema.Columns.Select(one => $"{Identifier(one.Name)} {one.SqlType}{(one.IsNullable ? "" : " NOT NULL")}");
+            var columns = schema.Columns.Select(one => $"{Identifier(one.Name)} {one.QueryType}{(one.IsNullable ? "" : " NOT NULL")}");
             var partitions = string.Join(", ", schema.PartitionColumns.Select(Identifier));
             return $"CREATE TABLE {Identifier(entry?.Name ?? name)} ({string.Join(", ", columns)})"
                 + (partitions is "" ? "" : $" PARTITIONED BY ({partitions})")

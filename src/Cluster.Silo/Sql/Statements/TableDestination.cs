@@ -18,7 +18,7 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
     public IReadOnlyList<string> NotNull { get; init; } = [];
 
     public static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>
-        [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable))];
+        [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable) { Declared = column.DeclaredType })];
 
     /// <summary>Adds the columns and partitions of an existing table to an output.</summary>
     public QueryOutput Filling(QueryOutput output) =>
@@ -30,7 +30,8 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
         if (Schema is not null)
             return Schema;
 
-        var columns = rows.Columns.Select(column => new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name)));
+        var columns = rows.Columns.Select(column =>
+            new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name)) { DeclaredType = column.Declared });
         var schema = new TableSchema([.. columns], PartitionBy);
         schema.Check();
         return schema with { PartitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)] };

@@ -62,7 +62,7 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, Vie
         try
         {
             var table = await tables.ReadAsync(entry.Location, null, stop).ConfigureAwait(false);
-            var columns = table.Schema.Columns.Select(column => new SqlTableColumn(column.Name, column.SqlType, column.IsNullable));
+            var columns = table.Schema.Columns.Select(column => new SqlTableColumn(column.Name, column.QueryType, column.IsNullable));
             var partitions = table.Schema.PartitionColumns.ToArray();
             return info with { Columns = columns.ToArray(), Version = table.Version, PartitionBy = partitions };
         }

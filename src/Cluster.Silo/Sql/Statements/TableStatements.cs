@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Shared;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
@@ -91,10 +92,23 @@ internal sealed class TableStatements(
         }
     }
 
+    /// <summary>A file's field that is null or has mixed values is read as JSON. The next file may have plain text there.</summary>
+    private static TableColumn WithoutInferredJson(TableColumn column, List<string> warnings)
+    {
+        if (!new SqlType(column.QueryType).Has("JSON"))
+            return column;
+
+        warnings.Add($"The column {column.Name} stores JSON values as VARCHAR. To keep the type, cast it to JSON in the query.");
+        return column with { DeclaredType = null };
+    }
+
     private async Task<TableCommit> WriteAsync(TableWrite write, CreateTable create, StatementAttempt attempt, CancellationToken stop)
     {
         var table = new TableDestination(write.Location, null) { PartitionBy = create.Output.PartitionBy, NotNull = create.NotNull };
         var (schema, files) = await UploadAsync(create.Query, create.Output, table, attempt, null, stop).ConfigureAwait(false);
+        if (!attempt.ReadsTables && !SqlToken.Read(create.Query.Text).Any(token => token.Is("JSON")))
+            schema = schema with { Columns = [.. schema.Columns.Select(column => WithoutInferredJson(column, attempt.Warnings))] };
+
         if (write.Schema is { } old && ((old.PartitionColumns.Count > 0 && schema.PartitionColumns.Count == 0)
             || old.Columns.Any(column => !column.IsNullable && schema.Find(column.Name)?.IsNullable == true)))
         {
@@ -133,7 +147,8 @@ internal sealed class TableStatements(
         var (schema, store) = (table.Schema!, stores.Resolve(table.Location).Store);
         var output = new QueryOutput
         {
-            Into = TableDestination.Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))),
+            Into = TableDestination.Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))
+                .Select(column => column with { DeclaredType = null })),
             Matching = ColumnMatching.KnownNames,
             PartitionBy = partition is null ? schema.PartitionColumns : [],
         };

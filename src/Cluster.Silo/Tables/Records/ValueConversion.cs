@@ -1,7 +1,9 @@
 using System.Buffers;
+using System.Globalization;
 using System.Linq.Expressions;
 using System.Numerics;
 using System.Text;
+using System.Text.Json;
 using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
@@ -10,6 +12,7 @@ namespace Cluster.Silo.Tables;
 internal sealed class ValueConversion(TableColumn column)
 {
     private const int DecimalDigits = 28;
+    private static readonly string[] Times = ["H:mm", "H:mm:ss.FFFFFFF"];
     private readonly int _places = TableTypes.AsDecimal(column.Type)?.Scale ?? 0;
 
     private readonly decimal? _limit = TableTypes.AsDecimal(column.Type) is var (precision, scale) && precision - scale <= DecimalDigits
@@ -50,6 +53,19 @@ internal sealed class ValueConversion(TableColumn column)
 
     private static DateTime InUtc(DateTimeOffset time) => time.UtcDateTime;
 
+    private static bool IsJson(ReadOnlyMemory<char> text)
+    {
+        try
+        {
+            JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = int.MaxValue }).Dispose();
+            return true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
     private TStored? Missing<TStored>()
         where TStored : struct => column.IsNullable ? null : throw Unfit("null", "Give it a value in every row.");
 
@@ -72,9 +88,18 @@ internal sealed class ValueConversion(TableColumn column)
                 throw Unfit("an unpaired surrogate character", "Correct the string.");
         }
 
-        return text;
+        return IsOfDeclaredType(text) ? text : throw Unfit($"'{text}'", "Correct the value, or make the column VARCHAR.");
     }
 
+    /// <summary>Any other text would fail each query that reads the column.</summary>
+    private bool IsOfDeclaredType(ReadOnlyMemory<char> text) => column.DeclaredType switch
+    {
+        "UUID" => (text.Length, Guid.TryParseExact(text.Span, text.Length == 32 ? "N" : "D", out _)) is (32 or 36, true),
+        "TIME" => TimeOnly.TryParseExact(text.Span, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
+        "JSON" => IsJson(text),
+        _ => true,
+    };
+
     private TableException Unfit(object value, string remedy) =>
-        new($"The column '{column.Name}' is {column.SqlType}{(column.IsNullable ? "" : " NOT NULL")}, and cannot hold {value}. {remedy}");
+        new($"The column '{column.Name}' is {column.QueryType}{(column.IsNullable ? "" : " NOT NULL")}, and cannot hold {value}. {remedy}");
 }

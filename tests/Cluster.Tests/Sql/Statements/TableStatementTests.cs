@@ -99,7 +99,7 @@ public sealed class TableStatementTests(SqlCluster cluster)
         Assert.Equal(
             await cluster.RowsAsync($"SELECT COLUMNS(*)::VARCHAR FROM ({Values})"),
             await cluster.RowsAsync("SELECT COLUMNS(*)::VARCHAR FROM converted"));
-        Assert.Equal(4, created.Warnings.Count(warning => !warning.Contains("Spark", StringComparison.Ordinal)));
+        Assert.Contains("h stores ENUM", Assert.Single(created.Warnings, warning => !warning.Contains("Spark", StringComparison.Ordinal)));
     }
 
     [Fact]

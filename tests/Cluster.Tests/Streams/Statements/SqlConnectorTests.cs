@@ -76,6 +76,23 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
         Assert.Equal("2; é \"1\"", await Sql.TextAsync($"FROM '{output}'"));
     }
 
+    [LongFact]
+    public async Task Table_WithDeclaredTypes_KeepsThemInStreamsAndPipelines()
+    {
+        var badge = Guid.NewGuid();
+        await Sql.RunAsync("CREATE TABLE shifts (starts TIME, badge UUID, doc JSON)");
+        await Sql.RunAsync($"INSERT INTO shifts VALUES ('9:00', '{badge}', '[1]'), ('17:00', NULL, NULL)");
+
+        await Sql.RunAsync("CREATE STREAM mornings INTO TABLE early KEEP NOTHING AS FROM follow_table('shifts') WHERE starts < '9:30'");
+
+        await Sql.ReportsAsync("mornings,running,2,");
+        await Sql.BecomesAsync("FROM early WHERE starts = '9:00'", $"09:00:00,{badge},[1]");
+        await Sql.RunAsync("DROP STREAM mornings");
+        Assert.Equal([new("09:00:00", $"{badge}", "[1]")], await cluster.Client.Data.ReadSql<Shift>($"FROM early").ToListAsync(Token));
+    }
+
+    public sealed record Shift(string Starts, string Badge, string Doc);
+
     [LongestFact]
     public async Task Table_IntoATable_KeepsEveryValue_PassesCompaction_AndStopsAtAReplacement()
     {

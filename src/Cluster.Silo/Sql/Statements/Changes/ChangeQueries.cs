@@ -38,7 +38,7 @@ internal sealed class ChangeQueries
         Schema = new(
             [
                 new(PinnedTable.Position, "long"), new(Clause.Trim('"'), "integer"),
-                .. _assignments.Select(assignment => new TableColumn(assignment.Stored, assignment.Column.Type)),
+                .. _assignments.Select(assignment => assignment.Column with { Name = assignment.Stored, IsNullable = true }),
             ],
             []);
     }
@@ -77,7 +77,7 @@ internal sealed class ChangeQueries
         """;
 
     public string NewRows() =>
-        $"SELECT {Values(ChangeAction.Insert, column => $"NULL::{column.SqlType}")} FROM {Changes} c WHERE {Position} IS NULL";
+        $"SELECT {Values(ChangeAction.Insert, column => $"NULL::{column.QueryType}")} FROM {Changes} c WHERE {Position} IS NULL";
 
     private string Values(ChangeAction action, Func<TableColumn, string> otherwise) => string.Join(", ",
         from column in _table.Columns
@@ -120,7 +120,8 @@ internal sealed class ChangeQueries
 
             // Warnings about converted values show the stored name.
             var stored = _assignments.Exists(earlier => earlier.Column == column) ? $"{column.Name} (in WHEN {number})" : column.Name;
-            _assignments.Add((number, column, stored, value.ToUpperInvariant() is "NULL" or "DEFAULT" ? $"NULL::{column.SqlType}" : value));
+            value = value.ToUpperInvariant() is "NULL" or "DEFAULT" ? $"NULL::{column.QueryType}" : value;
+            _assignments.Add((number, column, stored, value));
         }
     }
 

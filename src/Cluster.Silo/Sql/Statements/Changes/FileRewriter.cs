@@ -68,7 +68,7 @@ internal sealed class FileRewriter(
             var inputs = new QueryInputs();
             var files = stored.Where(pair => isNeeded(pair.First))
                 .Select(pair => new PinnedTableFile(new StoreListing(stores, inputs).Pin(target.Table.Store, pair.Second), null, []));
-            var columns = queries.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType));
+            var columns = queries.Schema.Columns.Select(column => new ResultColumn(column.Name, column.QueryType));
             inputs.Tables.Add(new(ChangeQueries.Changes, [.. columns], [], [.. files]));
             return inputs;
         }

@@ -48,7 +48,7 @@ internal sealed class TableSource<T>(
         TableSnapshot table, IReadOnlyList<TableFile> files, long offset, string folder, CancellationToken cancellationToken)
     {
         var columns = Columns ?? [.. table.Schema.Columns.Select(column => new SqlField(column.Name, column.SqlType))];
-        if (columns.FirstOrDefault(column => table.Schema.Find(column.Name)?.SqlType != column.Type) is { } lost)
+        if (columns.FirstOrDefault(column => !Has(table.Schema.Find(column.Name), column.Type)) is { } lost)
         {
             throw new TableException(
                 $"Version {table.Version} of the table {Name} has no column {lost.Name} of type {lost.Type}. Create the stream again.");
@@ -73,6 +73,8 @@ internal sealed class TableSource<T>(
         var written = answer.Table ?? throw new TableException($"The table {Name} cannot be read: {answer.Error}");
         return Path.Combine(folder, JsonSerializer.Deserialize<WrittenRows>(written)!.Files[0].Path);
     }
+
+    private static bool Has(TableColumn? column, string type) => type == column?.SqlType || type == column?.DeclaredType;
 
     /// <summary>Spells a value as System.Text.Json does.</summary>
     private static string ForDotNet(SqlType type, string value) => type.Text switch

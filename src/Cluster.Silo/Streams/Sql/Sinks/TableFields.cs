@@ -30,12 +30,15 @@ internal static class TableFields
             "DATE" => Field("date", text => DateOnly.ParseExact(text, "O", Invariant)),
             "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" => Field("timestamp_ntz", Time),
             "TIMESTAMP WITH TIME ZONE" => Field("timestamp", Time),
-            "VARCHAR" or "UUID" or "JSON" or "TIME" or ['E', 'N', 'U', 'M', .., ')'] =>
-                new RowField(new TableColumn(column.Name, "string"), (string?[] row) => row[index]),
+            "VARCHAR" or "JSON" or ['E', 'N', 'U', 'M', .., ')'] => Text(declared: null),
+            "UUID" or "TIME" => Text(column.Type),
             var type when TableTypes.AsDecimal(type.ToLowerInvariant()) is (_, <= 28) => Field(type.ToLowerInvariant(), Exact),
             var type => throw new TableException(
                 $"A stream cannot write the column {column.Name} to a table as {type}. Cast it to VARCHAR, or use to_json."),
         };
+
+        RowField Text(string? declared) =>
+            new(new TableColumn(column.Name, "string") { DeclaredType = declared }, (string?[] row) => row[index]);
 
         RowField Parsed<T>(string type)
             where T : struct, IParsable<T> => Field(type, text => T.Parse(text, Invariant));

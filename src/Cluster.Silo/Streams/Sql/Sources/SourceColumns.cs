@@ -94,13 +94,17 @@ internal sealed class SourceColumns(
     {
         var schema = (await catalog.ReadAsync(name, null, stop)).Schema;
         var chosen = given.Length == 0 ? schema.Columns : given.Select(column => schema.Find(column.Name)).OfType<TableColumn>();
-        SqlField[] columns = [.. chosen.Select(column => new SqlField(column.Name, column.SqlType))];
+        SqlField[] columns = [.. chosen.Select(column => new SqlField(column.Name, IsText(column) ? column.SqlType : column.QueryType))];
         if (given.Length > 0 && !(await NormalizeAsync(columns, stop)).Select(one => one.Type).SequenceEqual(given.Select(one => one.Type)))
-            throw new SqlFailedException($"columns must list columns of {name}, with their types. DESCRIBE {name} shows them.");
+            throw new SqlFailedException($"columns must list columns of {name}, with the types of DESCRIBE {name}, and VARCHAR for JSON.");
 
         return Array.Find(columns, column => new SqlType(column.Type).Has("BLOB")) is { } binary
             ? throw new SqlFailedException($"A stream cannot read the BLOB column {binary.Name}. List the others in columns = {{...}}.")
             : columns;
+
+        // The source passes JSON on as a string.
+        bool IsText(TableColumn column) => new SqlType(column.QueryType).Has("JSON")
+            || Array.Exists(given, one => SqlText.IsSameName(one.Name, column.Name) && one.Type == column.SqlType);
     }
 
     /// <summary>CSV files get the columns that a query finds in them.</summary>

@@ -1,0 +1,44 @@
+using System.Text.Json;
+using Cluster.Shared;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Compares each <see cref="TypeNote"/> of a query with the types that its table or file has now.</summary>
+internal static class NotedTypes
+{
+    /// <summary>Returns why the query must not run, or null if each column that it uses still has its type.</summary>
+    public static string? Refusal(
+        DuckDBConnection database, string text, CheckedQuery query, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters)
+    {
+        try
+        {
+            return (from note in TypeNote.In(text)
+                    from column in ColumnsOf(note.Source)
+                    where uses.Names(column.Name)
+                    let noted = note.Types.FirstOrDefault(type => SqlText.IsSameName(type.Key, column.Name)).Value ?? column.Type
+                    where Spelled(noted) != Spelled(column.Type)
+                    select $"The column {column.Name} is {column.Type}, but was {noted} {TypeNote.Outdated}. In the database postgresql, "
+                        + "run the statement again, or replace the view with the statement that SHOW CREATE VIEW quotes. "
+                        + "If a file's first rows suggest the wrong type, give it to read_csv (types).").FirstOrDefault();
+        }
+        catch (JsonException)
+        {
+            return "A comment that begins with 'cluster types' is damaged. Remove it, or create its view again.";
+        }
+
+        IEnumerable<ResultColumn> ColumnsOf(string source)
+        {
+            if (CatalogTables.Find(source.Trim('"')) is { } table)
+                return table.Columns;
+
+            // The source may be a view that reads tables.
+            CatalogTables.Create(database, query.Tables, columns: null);
+            return ResultColumns.OfPart(database, $"FROM {source}", parameters);
+        }
+    }
+
+    /// <summary>DuckDB quotes the name of a struct's field only where it must.</summary>
+    private static string Spelled(string type) => new SqlType(type).With(leaf => leaf.Text);
+}
