@@ -19,13 +19,16 @@ internal static class CsvCopy
     /// <param name="database">The query's connection.</param>
     /// <param name="files">The files, all of whose rows have been inspected.</param>
     /// <param name="columns">The table's columns.</param>
+    /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
     /// <param name="maxBytes">The maximum total size of the copies in that folder.</param>
     /// <exception cref="QueryException">There is no room for the copy, or a file has changed.</exception>
-    public static TableReading Write(DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, string folder, long maxBytes)
+    public static TableReading Write(
+        DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, Dictionary<string, TypedColumn> types, string folder,
+        long maxBytes)
     {
         var paths = files.ConvertAll(file => file.Saved.Path);
-        var partitions = TableReading.Partitions(database, paths).Columns;
+        var partitions = TableReading.Partitions(database, paths, types).Columns;
         var own = columns.FindAll(column => !partitions.Any(key => key.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)));
         var readings = own.ConvertAll(column => column.Refusal is { } refusal ? ColumnReading.Refused(column.Type, refusal)
             : column.Typed is { } typed ? new ColumnReading(column.Type, ColumnReading.Text, typed.Of)

@@ -58,7 +58,7 @@ internal static partial class CsvTable
             return Read(database, paths, types, isWhole: true, folder, maxBytes);
 
         var columns = CsvColumn.Of(files, file => file.OwnNames(), types, warnings);
-        return CsvCopy.Write(database, files, columns, folder, maxBytes) with
+        return CsvCopy.Write(database, files, columns, types, folder, maxBytes) with
         {
             Warnings = warnings,
             TextWarnings = [.. Padded(columns, "They are removed; quotes around the value would keep them.")],
@@ -115,7 +115,7 @@ internal static partial class CsvTable
     {
         var warnings = new List<(string?, string)>();
         var columns = CsvColumn.Of(files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], types, warnings);
-        var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)]);
+        var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)], types);
         var groups = new List<FileGroup>();
         foreach (var file in files)
         {

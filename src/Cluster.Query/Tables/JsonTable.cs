@@ -22,7 +22,7 @@ internal static partial class JsonTable
     {
         var columns = Columns(database, files, function, isWhole, out var mixed)
             .ConvertAll(column => column with { Type = typed.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
-        var (partitions, hive) = TableReading.Partitions(database, files);
+        var (partitions, hive) = TableReading.Partitions(database, files, typed);
         var format = function == "read_ndjson" || (files is [var only] && HasLines(only)) ? "newline_delimited" : "auto";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
         var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(Database.Identifier(column.First.Name))

@@ -42,10 +42,12 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>
     /// The columns that folders such as <c>year=2024</c> give, and the options that fix their types for any subset of the files.
     /// </summary>
-    public static (IReadOnlyList<ResultColumn> Columns, string Options) Partitions(DuckDBConnection database, IReadOnlyList<string> files)
+    public static (IReadOnlyList<ResultColumn> Columns, string Options) Partitions(
+        DuckDBConnection database, IReadOnlyList<string> files, Dictionary<string, TypedColumn>? types = null)
     {
         var query = $"FROM read_csv({Database.List(files)}, auto_detect = false, columns = {{'cluster row': 'VARCHAR'}})";
         List<ResultColumn> columns = files.All(file => file.Contains('=')) ? [.. ResultColumns.Of(database, query, []).Skip(1)] : [];
+        columns = columns.ConvertAll(column => column with { Type = types?.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
         return (columns, columns.Count == 0 ? "hive_partitioning = false" : $"hive_partitioning = true, hive_types = {Struct(columns)}");
     }
 

@@ -42,6 +42,12 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var isFollowed = !hidesTables && QueryTree.IsAnalysable(query.Tree) && flow.Follow(Described(QueryTree.Root(query.Tree)));
         var fillsExactly = targets?.Exists(target => target.Type.Contains(FileColumn.Text, StringComparison.Ordinal)
             || target.Type.Contains("DECIMAL", StringComparison.Ordinal)) == true;
+        if (!isFollowed && flow.ComparesUnknown)
+        {
+            tables.Warn("The query's form hides which columns of its files are compared with a table's text, so their types were "
+                + "inferred: 7 may match 007. Select the columns by name, or with a plain *.");
+        }
+
         if (!isFollowed && fillsExactly && !_found.Values.Any(table => table.IsCompared))
         {
             tables.Warn("The query's form hides which columns of its files fill the table's, so their types were inferred: "

@@ -8,12 +8,13 @@ internal sealed class ChangedValues(DuckDBConnection database)
 {
     private readonly List<(TargetColumn Column, string Sequence)> _counters = [];
 
+    /// <summary>DuckDB checks the range of these types before it rounds, so 2147483647.6 would become the least INTEGER.</summary>
+    public static bool MayWrap(TargetColumn column) => column.Type is "TINYINT" or "SMALLINT" or "INTEGER";
+
     /// <summary>Returns the expression that converts a value of a type for a column, and counts it if it changes.</summary>
     public string Convert(string value, string type, TargetColumn column)
     {
-        // DuckDB checks the range before it rounds, and 2147483647.6 would become the least INTEGER.
-        var mayWrap = type is "FLOAT" or "DOUBLE" && column.Type is "TINYINT" or "SMALLINT" or "INTEGER";
-        var converted = $"CAST({value}{(mayWrap ? "::BIGINT" : "")} AS {column.Type})";
+        var converted = $"CAST({value}{(type is "FLOAT" or "DOUBLE" && MayWrap(column) ? "::BIGINT" : "")} AS {column.Type})";
         if (type is "DOUBLE" or "VARCHAR" && FileColumn.AsDecimal(column.Type) is not null)
         {
             // DuckDB casts the DOUBLE 1234567.89 to 1234567.8899999998, but its text has the digits that were meant.

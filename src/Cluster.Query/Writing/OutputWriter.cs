@@ -96,7 +96,9 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             var texts = columns.ConvertAll(column => converted.Contains(column) ? column with { Type = "VARCHAR" } : column);
             Insert(TextsTable, texts, values);
             var counts = converted.Select(column => $"max({_changes.Count(Database.Identifier(column.Name), "VARCHAR", column)})");
-            Database.Run(database, $"SELECT {string.Join(", ", counts)} FROM {TextsTable}");
+            var ranges = converted.Where(ChangedValues.MayWrap)
+                .Select(column => $"max(TRY_CAST({Database.Identifier(column.Name)} AS DOUBLE)::BIGINT::{column.Type})");
+            Database.Run(database, $"SELECT {string.Join(", ", counts.Concat(ranges))} FROM {TextsTable}");
         }
 
         command.Parameters.Clear();

@@ -11,7 +11,7 @@ internal sealed partial class ColumnFlow
     private static readonly string[] SameType =
     [
         "min", "max", "any_value", "first", "last", "arg_min", "arg_max", "min_by", "max_by", "first_value", "last_value", "lag", "lead",
-        "regexp_replace", "regexp_extract", "translate", "reverse",
+        "regexp_replace", "regexp_extract", "translate", "reverse", "lcase", "ucase", "strip_accents", "nfc_normalize",
     ];
 
     private static readonly Value Other = new("", []);
@@ -108,6 +108,19 @@ internal sealed partial class ColumnFlow
     /// <summary>Records a comparison. One of order has no text as its target, because DuckDB refuses to order text and numbers.</summary>
     private void Match(Value left, Value right, bool isOrder = false)
     {
+        foreach (var (value, text) in new[] { (left, right), (right, left) })
+        {
+            if (isOrder || text is not { IsDeclared: true, Type: FileColumn.Text })
+                continue;
+
+            ComparesUnknown |= value.IsUnknown;
+            foreach (var column in value.Picked.Where(column => column is { IsTime: false, Parts: [], Type.Text: not FileColumn.Text }))
+            {
+                column.NeedsInferredType = true;
+                _compared.Add((new Flow(column), FileColumn.Text));
+            }
+        }
+
         foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
         {
             var takesType = other.IsDeclared && flow is { Route: < Route.CastToText, Column.Parts: [] }
@@ -166,6 +179,8 @@ internal sealed partial class ColumnFlow
                 return Column(node, scope);
             case "CAST":
                 return Cast(node, Expression(node["child"]!, scope));
+            case "COLLATE":
+                return Strings([Expression(node["child"]!, scope)], FileColumn.Text);
             case "CASE":
                 var checks = Items(node, "case_checks");
                 checks.ForEach(check => Operands(check["when_expr"], scope));
@@ -186,11 +201,7 @@ internal sealed partial class ColumnFlow
     {
         var results = Query(node["subquery"]!["node"]!, scope);
         if (node["child"] is not { } tested)
-        {
-            return Text(node, "subquery_type") == "SCALAR" && results is [var only]
-                ? new Value(only.Type, only.Flows) { IsDeclared = only.IsDeclared }
-                : Other;
-        }
+            return Text(node, "subquery_type") == "SCALAR" && results is [var only] ? only with { Name = "", Literal = null } : Other;
 
         if (Text(node, "comparison_type") == "COMPARE_EQUAL" && Fields(tested).Count == results.Count)
         {
@@ -243,6 +254,11 @@ internal sealed partial class ColumnFlow
                 return Other;
             case (_, [{ IsDeclared: true } first, ..]) when SameType.Contains(name):
                 return Computed(arguments) with { Type = first.Type, IsDeclared = true };
+            case (_, [var first, ..]) when SameType.Contains(name):
+                var unchanged = first.Flows.Where(flow => flow.Route <= Route.Combined).Select(flow => flow.Column);
+                return Computed(arguments) with { Picked = [.. unchanged, .. first.Picked] };
+            case ("->>" or "json_extract_string", [{ IsDeclared: true }, _]):
+                return Computed(arguments) with { Type = FileColumn.Text, IsDeclared = true };
             case ("nullif", [var value, var excluded]):
                 Match(value, excluded);
                 return Choice(arguments);
@@ -285,7 +301,7 @@ internal sealed partial class ColumnFlow
             }
 
             if (level.Columns.Exists(value => value.Name is null) && !level.Columns.Exists(value => value.IsIn(names[^1])))
-                return Other with { Name = names[^1] };
+                return Other with { Name = names[^1], IsUnknown = true };
         }
 
         // Such as a whole row as a value.

@@ -31,6 +31,9 @@ internal sealed partial class ColumnFlow(
     /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>
     public IReadOnlyList<string> DecimalColumns { get; init; } = [];
 
+    /// <summary>Whether a table's text is compared with a value that an unsupported construct yields.</summary>
+    public bool ComparesUnknown { get; private set; }
+
     /// <summary>Returns false if the query has an unsupported construct, which leaves the recorded usage incomplete.</summary>
     public bool Follow(JsonObject query)
     {
@@ -90,13 +93,14 @@ internal sealed partial class ColumnFlow(
     private static Value Combined(Value left, Value right) => left with
     {
         Type = left.Type == right.Type ? left.Type : "",
+        IsDeclared = left.IsDeclared || right.IsDeclared,
         Flows = [.. left.Flows.Union(right.Flows).Select(flow => flow.Via(Route.Combined))],
     };
 
     private List<Value> Unknown()
     {
         _isIncomplete = true;
-        return [new Value("", []) { Name = null }];
+        return [new Value("", []) { Name = null, IsUnknown = true }];
     }
 
     private List<Value> Query(JsonNode query, Scope outer, bool ignoresOrder = false)
@@ -316,6 +320,12 @@ internal sealed partial class ColumnFlow(
 
         /// <summary>Whether its type comes from a table's column, and was not inferred from text.</summary>
         public bool IsDeclared { get; init; }
+
+        /// <summary>Whether it comes from a construct that is not followed.</summary>
+        public bool IsUnknown { get; init; }
+
+        /// <summary>The columns of files from which a function such as max picks it, by their inferred types.</summary>
+        public FileColumn[] Picked { get; init; } = [];
 
         public bool IsFromFiles => Flows.Length > 0 && Array.TrueForAll(Flows, flow => flow.Route != Route.Computed);
 

@@ -38,6 +38,7 @@ public sealed class TableWriterTests(TableSilos silos) : TableTest
 
     [Theory]
     [InlineData("TIME", "9:00", "25:00")]
+    [InlineData("TIME", "24:00:00", "24:00:01")]
     [InlineData("UUID", "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "A0EEBC99")]
     [InlineData("JSON", "[1]", "[1")]
     public async Task Write_TextThatIsNotOfTheDeclaredType_IsRefused(string type, string fit, string unfit)

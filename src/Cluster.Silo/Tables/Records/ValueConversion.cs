@@ -95,7 +95,8 @@ internal sealed class ValueConversion(TableColumn column)
     private bool IsOfDeclaredType(ReadOnlyMemory<char> text) => column.DeclaredType switch
     {
         "UUID" => (text.Length, Guid.TryParseExact(text.Span, text.Length == 32 ? "N" : "D", out _)) is (32 or 36, true),
-        "TIME" => TimeOnly.TryParseExact(text.Span, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
+        "TIME" => text.Span is "24:00:00"
+            || TimeOnly.TryParseExact(text.Span, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out _),
         "JSON" => IsJson(text),
         _ => true,
     };

@@ -26,6 +26,8 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     [InlineData("DELETE FROM # WHERE (version, n) IN (SELECT version, n FROM '@')", "a; c; d")]
     [InlineData("DELETE FROM # t WHERE EXISTS (FROM '@' s WHERE (s.version, s.n) = (trim(t.version), t.n))", "a; c; d")]
     [InlineData("DELETE FROM # t USING '@' s WHERE coalesce(t.version, '') = s.version AND s.version < 2", "a; c; d")]
+    [InlineData("DELETE FROM # t USING '@' s WHERE t.version COLLATE NOCASE = s.version", "a; c; d")]
+    [InlineData("DELETE FROM # t USING '@' s WHERE (('[\"' || t.version || '\"]')->>0) = s.version", "a; c; d")]
     [InlineData("UPDATE # t SET note = s.note FROM '@' s WHERE t.version = s.version", "a; c; d; fixed")]
     [InlineData("UPDATE # t SET note = s.note, n = s.version FROM '@' s WHERE t.version = s.version", "a; c; d; fixed")]
     [InlineData("MERGE INTO # t USING '@' s ON t.version = s.version WHEN MATCHED THEN UPDATE SET note = s.note", "a; c; d; fixed")]
@@ -46,6 +48,8 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     [InlineData("a.csv", "acct\n7\n", "SELECT count(*) FROM '@' WHERE acct = (SELECT min(acct) FROM #)", "0")]
     [InlineData("a.json", """{"c":{"acct":7}}""", "SELECT name FROM # JOIN '@' ON acct = c.acct", "Bo")]
     [InlineData("acct=7/a.csv", "n\n1\n", "SELECT name FROM # JOIN '@' USING (acct)", "Bo")]
+    [InlineData("acct=7/a.csv", "n;m\n1,5;5%\n2,5;7%\n", "SELECT DISTINCT name FROM # JOIN '@' USING (acct)", "Bo")]
+    [InlineData("acct=7/a.json", """{"n":1}""", "SELECT name FROM # JOIN '@' USING (acct)", "Bo")]
     public async Task Query_ByATextKeyInAFile_MatchesOneSpelling(string file, string text, string query, string rows)
     {
         await PrepareAsync("FROM (VALUES ('007', 'Ada'), ('7', 'Bo'), ('8', 'Cy')) v(acct, name)", file, text);
@@ -61,11 +65,22 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
 
         await cluster.FailsAsync(Expand($"DELETE FROM # t USING {Source} WHERE t.version = s.version"), "compared with a table's text");
         await cluster.FailsAsync(Expand("DELETE FROM # t USING '@' s WHERE t.version = s.version AND nope"), "nope");
+        await cluster.FailsAsync(Expand("DELETE FROM # WHERE version = (SELECT max(version) FROM '@')"), "compared with a table's text");
         var joined = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText(Expand($"FROM # JOIN {Source} USING (version)")), Token);
 
         Assert.Contains("compared with a table's text", Assert.Single(joined.Warnings), StringComparison.Ordinal);
         Assert.Equal("VARCHAR", (await RowsAsync("DESCRIBE SELECT s.version FROM # JOIN '@' s USING (version)")).Split(',')[1]);
         Assert.Equal(3, (await RunAsync($"DELETE FROM # t USING {Source} WHERE t.version::DOUBLE = s.version")).Rows);
+    }
+
+    [LongFact]
+    public async Task TextKey_InAFormThatIsNotFollowed_Warns()
+    {
+        await PrepareAsync("SELECT '2' AS version", "fix.csv", Fix);
+
+        var deleted = await RunAsync("DELETE FROM # t USING (SELECT COLUMNS('vers') FROM '@') s WHERE t.version = s.version");
+
+        Assert.Contains("7 may match 007", Assert.Single(deleted.Warnings), StringComparison.Ordinal);
     }
 
     [LongTheory]
@@ -133,7 +148,7 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
         await RunAsync("CREATE TABLE # (n INT)");
 
         await cluster.FailsAsync(Expand("INSERT INTO # SELECT 2147483647.6::DOUBLE"), "out of range");
-        await cluster.FailsAsync(Expand("INSERT INTO # VALUES (2147483647.6::DOUBLE)"), "Conversion Error");
+        await cluster.FailsAsync(Expand("INSERT INTO # VALUES (2147483647.6::DOUBLE)"), "out of range");
     }
 
     [LongFact]

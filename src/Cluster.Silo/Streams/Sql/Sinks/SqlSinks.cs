@@ -19,7 +19,7 @@ internal static class SqlSinks
             SqlSinkKind.Json => new RowSink<string>(StreamConnectors.Create(new TextOutput(sink.Name), output, services), sink, row => row),
             SqlSinkKind.Csv => OfValues(ActivatorUtilities.CreateInstance<CsvRowSink>(services, sink, output)),
             SqlSinkKind.Table => OfValues(ActivatorUtilities.CreateInstance<TableSink<string?[]>>(
-                services, new TableOutput<string?[]>(sink.Name, sink.PartitionBy), output, TableFields.Of(sink.Columns))),
+                services, new TableOutput<string?[]>(sink.Name, sink.PartitionBy), output, TableFields.Of(sink.Columns, declares: true))),
             SqlSinkKind.KeyedTable => OfValues(ActivatorUtilities.CreateInstance<TableSink<string?[]>>(
                 services, new KeyedTableOutput<string?[]>(sink.Name, sink.Keys, sink.PartitionBy), output, TableFields.Of(sink.Columns))),
             SqlSinkKind.Postgres => OfValues(Postgres(sink, output, services)),

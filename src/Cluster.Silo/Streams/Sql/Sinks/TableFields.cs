@@ -11,10 +11,12 @@ internal static class TableFields
 {
     private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
 
+    /// <summary>With <paramref name="declares"/>, a new table keeps the types TIME and UUID. Otherwise such a column is text.</summary>
     /// <exception cref="TableException">A stream cannot write one of the types.</exception>
-    public static RowField[] Of(IEnumerable<SqlField> columns) => [.. columns.Select(FieldOf)];
+    public static RowField[] Of(IEnumerable<SqlField> columns, bool declares = false) =>
+        [.. columns.Select((column, index) => FieldOf(column, index, declares))];
 
-    private static RowField FieldOf(SqlField column, int index)
+    private static RowField FieldOf(SqlField column, int index, bool declares)
     {
         return column.Type switch
         {
@@ -31,7 +33,7 @@ internal static class TableFields
             "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" => Field("timestamp_ntz", Time),
             "TIMESTAMP WITH TIME ZONE" => Field("timestamp", Time),
             "VARCHAR" or "JSON" or ['E', 'N', 'U', 'M', .., ')'] => Text(declared: null),
-            "UUID" or "TIME" => Text(column.Type),
+            "UUID" or "TIME" => Text(declares ? column.Type : null),
             var type when TableTypes.AsDecimal(type.ToLowerInvariant()) is (_, <= 28) => Field(type.ToLowerInvariant(), Exact),
             var type => throw new TableException(
                 $"A stream cannot write the column {column.Name} to a table as {type}. Cast it to VARCHAR, or use to_json."),

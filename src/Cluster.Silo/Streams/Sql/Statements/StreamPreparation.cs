@@ -112,8 +112,8 @@ internal sealed class StreamPreparation(
         {
             if (sink?.Kind == SqlSinkKind.KeyedTable)
             {
-                await tables.CreateAsync(
-                    sink.Name, TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, TableFields.Of(sink.Columns)), stop);
+                var fields = TableFields.Of(sink.Columns, declares: true);
+                await tables.CreateAsync(sink.Name, TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, fields), stop);
             }
 
             return keyed is null
