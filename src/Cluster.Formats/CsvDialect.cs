@@ -29,11 +29,14 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
 internal sealed record CsvSettings(
     byte? Separator = null, bool? DecimalComma = null, bool? HasHeader = null, string[]? Missing = null, string[]? Categories = null)
 {
+    /// <summary>The one marker of pandas that is more often a category, as in "no pool".</summary>
+    public const string None = "None";
+
     // The markers of pandas, plus the question mark of the UCI repository.
     private static readonly string[] Usual =
     [
         "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>",
-        "N/A", "NA", "NULL", "NaN", "None", "n/a", "nan", "null", "?",
+        "N/A", "NA", "NULL", "NaN", None, "n/a", "nan", "null", "?",
     ];
 
     private readonly byte[][] _missing = [.. Usual.Concat(Missing ?? []).Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
@@ -44,13 +47,19 @@ internal sealed record CsvSettings(
     /// <summary>The columns that hold free text, whatever they look like.</summary>
     public string[] Texts { get; init; } = [];
 
+    /// <summary>The usual markers that are ordinary values in a column of strings.</summary>
+    public string[] NotMissing { get; init; } = [];
+
     /// <summary>Whether an ambiguous column is read as text instead of causing an error.</summary>
     public bool UnclearAsStrings { get; init; }
 
     /// <summary>Whether the rows are edges. Graph tools separate with spaces, and write comments instead of titles.</summary>
     public bool IsEdgeList { get; init; }
 
-    /// <summary>Whether a field is missing even among categories. Numbers have more markers: <see cref="MissingValues"/>.</summary>
+    /// <summary>Whether a field is missing in a column of strings.</summary>
+    public bool IsMissingCategory(ReadOnlySpan<byte> field) => field.IsEmpty || (IsMissing(field) && !IsKept(field));
+
+    /// <summary>Whether a field is empty or a usual or declared marker. Numbers have more markers: <see cref="MissingValues"/>.</summary>
     public bool IsMissing(ReadOnlySpan<byte> field)
     {
         if (field.IsEmpty)
@@ -65,5 +74,15 @@ internal sealed record CsvSettings(
                 return true;
         }
         return false;
+    }
+
+    private bool IsKept(ReadOnlySpan<byte> marker)
+    {
+        foreach (var kept in NotMissing)
+        {
+            if (Ascii.Equals(marker, kept))
+                return true;
+        }
+        return Ascii.Equals(marker, None) && Missing?.Contains(None) != true;
     }
 }

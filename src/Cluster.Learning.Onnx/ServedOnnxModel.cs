@@ -13,9 +13,18 @@ namespace Cluster.Learning.Onnx;
 /// </summary>
 internal sealed class ServedOnnxModel : ServedModel
 {
+    private static readonly TensorElementType[] InputTypes =
+    [
+        TensorElementType.Float, TensorElementType.Double, TensorElementType.Float16, TensorElementType.Int64, TensorElementType.Int32,
+        TensorElementType.Bool, TensorElementType.String,
+    ];
+
     private readonly InferenceSession _session;
     private readonly OnnxOptions _options;
     private readonly bool _takesManyRows;
+
+    /// <summary>The number of rows that the model needs in each run, if its export has fixed one; otherwise 1.</summary>
+    private readonly int _batch;
 
     /// <summary>The label of each named class; null if the model does not list its labels.</summary>
     private readonly long[]? _labels;
@@ -27,13 +36,19 @@ internal sealed class ServedOnnxModel : ServedModel
         var inputs = session.InputMetadata;
         if (inputs.FirstOrDefault(input => !input.Value.IsTensor).Key is { } other)
             throw new LearningFailedException($"The model's input '{other}' is not a tensor, and cannot be given as a row.");
+        if (inputs.FirstOrDefault(input => !InputTypes.Contains(input.Value.ElementDataType)) is { Value: not null } odd)
+        {
+            throw new LearningFailedException($"The model's input '{odd.Key}' has numbers of type {odd.Value.ElementDataType}, which rows "
+                + "cannot have. Export it with an input of type Float, and cast that in the model.");
+        }
         _takesManyRows = inputs.All(input => input.Value.Dimensions is [< 0, ..]);
+        _batch = inputs.Values.Any(input => CountOf(input) == options.Columns.Count) ? 1 : BatchOf(session);
         if (options.Columns.Count > 0 && inputs.Count > 1)
         {
             throw new LearningFailedException(
                 $"The model has {inputs.Count} inputs with names of their own: {Names}. Give no names of columns.");
         }
-        if (options.Columns.Count > 0 && CountOf(inputs.First().Value) is { } count && count != options.Columns.Count)
+        if (options.Columns.Count > 0 && CountOf(inputs.First().Value) / _batch is { } count && count != options.Columns.Count)
         {
             throw new LearningFailedException(
                 $"The model takes {count} numbers in each row, and there are {options.Columns.Count} names of columns.");
@@ -43,8 +58,8 @@ internal sealed class ServedOnnxModel : ServedModel
             Kind = session.ModelMetadata.ProducerName is { Length: > 0 } program ? program : "ONNX",
             Inputs = options.Columns.Count > 0
                 ? [.. options.Columns.Select(name => new ModelInput(name, []))]
-                : [.. inputs.Select(
-                    input => new ModelInput(input.Key, [], input.Value.ElementDataType == TensorElementType.String, CountOf(input.Value)))],
+                : [.. inputs.Select(input =>
+                    new ModelInput(input.Key, [], input.Value.ElementDataType == TensorElementType.String, CountOf(input.Value) / _batch))],
             Classes = options.Classes,
         };
     }
@@ -53,19 +68,28 @@ internal sealed class ServedOnnxModel : ServedModel
 
     private string Names => string.Join(", ", _session.InputMetadata.Keys);
 
-    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) => Predict(rows, some => [.. _session.InputMetadata
-        .Select(input => Tensor(input.Key, input.Value, [.. some.Select((row, number) => Values(row, number, input.Key))]))]);
+    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows)
+    {
+        // A caller may also pass the values of a whole batch as one row.
+        var isWhole = _batch == 1 || rows.Length == 0
+            || _session.InputMetadata.All(input => Values(rows[0], 0, input.Key).Count == CountOf(input.Value));
+        return Predict(rows, isWhole ? 1 : _batch, some => [.. _session.InputMetadata
+            .Select(input => Tensor(input.Key, input.Value, [.. some.Select((row, number) => Values(row, number, input.Key))]))]);
+    }
 
     public override IEnumerable<ModelPrediction> Predict(float[][] rows, MediaFormat format) =>
         _session.InputMetadata.ToList() is [var (name, input)]
-            ? Predict(rows, some => [MediaTensor.Of(name, input, some, format)])
+            ? Predict(rows, 1, some => [MediaTensor.Of(name, input, some, format)])
             : throw new LearningFailedException($"The model has the inputs {Names}. A folder needs a model with one input.");
 
-    private ModelPrediction[] Predict<T>(T[] rows, Func<T[], NamedOnnxValue[]> inputs)
+    private ModelPrediction[] Predict<T>(T[] rows, int batch, Func<T[], NamedOnnxValue[]> inputs)
     {
         try
         {
-            return _takesManyRows && rows.Length > 0 ? Run(inputs(rows), rows.Length) : [.. rows.SelectMany(row => Run(inputs([row]), 1))];
+            if (_takesManyRows && rows.Length > 0)
+                return Run(inputs(rows), rows.Length);
+            T[] padded = [.. rows, .. Enumerable.Range(0, (batch - rows.Length % batch) % batch).Select(_ => rows[^1])];
+            return [.. padded.Chunk(batch).SelectMany(some => Run(inputs(some), batch)).Take(rows.Length)];
         }
         catch (OnnxRuntimeException e)
         {
@@ -73,7 +97,17 @@ internal sealed class ServedOnnxModel : ServedModel
         }
     }
 
-    // The number of values per row; null if the model does not specify it.
+    // The first dimension counts rows if all inputs have further ones, and all inputs and outputs agree on it.
+    private static int BatchOf(InferenceSession session)
+    {
+        var size = session.InputMetadata.Values.FirstOrDefault()?.Dimensions.FirstOrDefault() ?? 1;
+        var isShared = session.InputMetadata.Values
+            .All(input => input.Dimensions is [var first, _, ..] && first == size && CountOf(input) > 0)
+            && session.OutputMetadata.Values.All(output => !output.IsTensor || output.Dimensions.FirstOrDefault() == size);
+        return isShared ? Math.Max(1, size) : 1;
+    }
+
+    // The number of values per row, or per batch of a fixed size; null if the model does not specify it.
     private static int? CountOf(NodeMetadata input) =>
         input.Dimensions.Skip(input.Dimensions is [< 0, ..] ? 1 : 0).Aggregate((int?)1, (count, size) => size < 0 ? null : count * size);
 
@@ -120,6 +154,9 @@ internal sealed class ServedOnnxModel : ServedModel
                     break;
                 case TensorElementType.Float:
                     scores ??= Chunk([.. result.AsTensor<float>().Select(value => (double)value)], rows);
+                    break;
+                case TensorElementType.Float16:
+                    scores ??= Chunk([.. result.AsTensor<Float16>().Select(value => (double)value.ToFloat())], rows);
                     break;
                 case TensorElementType.Double:
                     scores ??= Chunk([.. result.AsTensor<double>()], rows);
@@ -210,7 +247,7 @@ internal sealed class ServedOnnxModel : ServedModel
 
     private NamedOnnxValue Tensor(string name, NodeMetadata input, List<JsonElement>[] rows)
     {
-        var count = CountOf(input) ?? rows[0].Count;
+        var count = CountOf(input) / (_takesManyRows ? 1 : rows.Length) ?? rows[0].Count;
         if (Array.FindIndex(rows, row => row.Count != count) is var odd and >= 0)
             throw new LearningFailedException($"Row {odd + 1} has {rows[odd].Count} values for '{name}'; the model takes {count}.");
         // A single dynamic dimension is inferred from the others.
@@ -224,17 +261,16 @@ internal sealed class ServedOnnxModel : ServedModel
         {
             TensorElementType.Float => Create(value => (float)Number(name, value)),
             TensorElementType.Double => Create(value => Number(name, value)),
+            TensorElementType.Float16 => Create(value => ToHalf(name, value)),
             TensorElementType.Int64 => Create(value => Integer<long>(name, value)),
             TensorElementType.Int32 => Create(value => Integer<int>(name, value)),
             TensorElementType.Bool => Create(value => bool.TryParse(value.ToString(), out var boolean) ? boolean : Boolean(name, value)),
-            TensorElementType.String => Create(value => value.ValueKind switch
+            _ => Create(value => value.ValueKind switch
             {
                 JsonValueKind.String => value.GetString()!,
                 JsonValueKind.Null => "",
                 _ => value.GetRawText(),
             }),
-            _ => throw new LearningFailedException(
-                $"The model's input '{name}' has numbers of type {input.ElementDataType}, which rows cannot have."),
         };
 
         NamedOnnxValue Create<T>(Func<JsonElement, T> read) =>
@@ -248,6 +284,10 @@ internal sealed class ServedOnnxModel : ServedModel
             ? integer
             : throw new LearningFailedException(
                 $"'{name}' takes integers from {T.MinValue} to {T.MaxValue}, not {value.GetRawText()}.");
+
+    private static Float16 ToHalf(string name, JsonElement value) => (Half)Number(name, value) is var half && !Half.IsInfinity(half)
+        ? new Float16(BitConverter.HalfToUInt16Bits(half))
+        : throw new LearningFailedException($"'{name}' takes 16-bit numbers from -65,504 to 65,504, not {value.GetRawText()}.");
 
     private static bool Boolean(string name, JsonElement value) => Number(name, value) is var number and not double.NaN
         ? number != 0

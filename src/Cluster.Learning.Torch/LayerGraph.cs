@@ -31,8 +31,8 @@ internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string stat
         return (part, null);
     }
 
-    // A class that derives from Sequential may compute anything.
-    private static IEnumerable<nn.Module> Layers(nn.Module layer) =>
+    /// <summary>The layers in order. A class that derives from Sequential is one layer, since it may compute anything.</summary>
+    public static IEnumerable<nn.Module> Layers(nn.Module layer) =>
         layer.GetType() == typeof(Sequential) ? layer.children().SelectMany(Layers) : [layer];
 
     private static OnnxAttribute[] Window(long[] kernel, long[]? stride, long[]? padding, long[]? dilation) =>

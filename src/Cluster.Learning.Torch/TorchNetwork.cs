@@ -52,6 +52,15 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         return FlatModule.ToArray(shape.Classes == 0 ? outputs : outputs.softmax(1));
     });
 
+    // A module of the user's own may call softmax as a function, which only its outputs show.
+    public bool GivesProbabilities(NetworkState state) => Use(module =>
+    {
+        using var untracked = no_grad();
+        var outputs = FlatModule.ToArray(Forward(module, state, new float[shape.Features], isTraining: false, seed: 0));
+        return LayerGraph.Layers(module.Module).LastOrDefault() is TorchSharp.Modules.Sigmoid
+            || (outputs.Min() >= 0 && Math.Abs(outputs.Sum() - 1) < 1e-5);
+    });
+
     public byte[] ToStateDict(NetworkState state) => Use(module =>
     {
         Write(module, state);

@@ -43,8 +43,9 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
 
     [Theory]
     [InlineData("echo.onnx", "id\n9007199254740993\n-4\n", "9007199254740993 -4")]
+    [InlineData("batch.onnx", "a,b,c\n1,0,0\n0,1,0\n0,0,1\n1,1,0\n1,1,1\n", "1 10 100 11 111")]
     [InlineData("locale-C.onnx", "message\nLunch today\n", "ham")]
-    public async Task File_WithLongIntegersOrTexts_IsPredicted(string model, string csv, string labels)
+    public async Task File_WithLongIntegersTextsOrBatches_IsPredicted(string model, string csv, string labels)
     {
         using var folder = new TemporaryFolder();
         await Models.PublishAsync("of-file", await models.FileAsync(model), null, Token);
@@ -53,6 +54,48 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
         var file = await Models.PredictToFileAsync("of-file", table, folder.File("out.csv"), new() { Keep = [] }, null, Token);
 
         Assert.Equal(labels.Split(' '), File.ReadLines(file.Path).Skip(1).Select(line => line.Split(',')[0]));
+    }
+
+    [Fact]
+    public async Task Float16_IsConverted_UnlessItOverflows()
+    {
+        await Models.PublishAsync("half", await models.FileAsync("half.onnx"), null, Token);
+
+        // NumPy's float16(0.1).
+        Assert.Equal(0.0999755859375, (await Models.PredictAsync("half", 0.1, Token)).Number);
+        Assert.Contains("takes 16-bit numbers", await FailureAsync(Models.PredictAsync("half", 70_000, Token)));
+    }
+
+    [Fact]
+    public async Task FixedBatch_TakesAnyNumberOfRows_OrAWholeBatchAsOne()
+    {
+        var file = await models.FileAsync("batch.onnx");
+        await Models.PublishAsync("batch", file, null, Token);
+        await Models.PublishAsync("named-batch", file, new() { Columns = ["a", "b", "c"] }, Token);
+
+        var answers = await Models.PredictManyAsync("batch", Enumerable.Range(0, 6).Select(i => new[] { i, 2, 3 }), Token);
+
+        Assert.Equal([320, 321, 322, 323, 324, 325], answers.Select(answer => answer.Number!.Value));
+        Assert.Equal(321, (await Models.PredictAsync("named-batch", new { c = 3, b = 2, a = 1 }, Token)).Number);
+        Assert.Equal([111, 111, 111, 111], (await Models.PredictAsync("batch", Enumerable.Repeat(1, 12), Token)).Scores);
+        Assert.Contains("the model takes 3", await FailureAsync(Models.PredictAsync("batch", 1, Token)));
+    }
+
+    [Fact]
+    public async Task None_InAFile_StaysMissingWithAWarning_UnlessItIsDeclared()
+    {
+        using var folder = new TemporaryFolder();
+        await Models.PublishAsync("strings", await models.FileAsync("strings.onnx"), null, Token);
+        var (input, output) = (folder.Write("in.csv", "x\nPool\nNone\n"), folder.File("out.csv"));
+
+        foreach (var isKept in new[] { false, true })
+        {
+            var table = await cluster.Client.Learning.ReadAsync(input, new() { NotMissing = isKept ? ["None"] : [] }, Token);
+            var file = await Models.PredictToFileAsync("strings", table, output, null, null, Token);
+
+            Assert.Equal(isKept ? "None" : "", File.ReadLines(output).Last().Split(',')[1].Trim('"'));
+            Assert.Equal(!isKept, file.Warnings.Any(warning => warning.Contains("'None', which the model receives as missing")));
+        }
     }
 
     [Fact]
@@ -74,6 +117,7 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
     [InlineData("external/link.onnx", "is a link")]
     [InlineData("external/missing.onnx", "which is missing")]
     [InlineData("external/short.onnx", "is shorter than the model says")]
+    [InlineData("bytes.onnx", "has numbers of type UInt8")]
     [InlineData("locale-xx_XX.onnx", "locale='C'")]
     public async Task Model_ThatCannotBeServed_SaysWhatHelps(string name, string message) =>
         Assert.Contains(message, await FailureAsync(Models.PublishAsync("refused", await models.FileAsync(name), null, Token)));
@@ -147,6 +191,14 @@ public sealed class ForeignModels : IDisposable
             return helper.make_model(graph, ir_version=8, opset_imports=[helper.make_opsetid('', 17)])
 
         onnx.save(model_of([helper.make_node('Identity', ['id'], ['y'])], 'id', TensorProto.INT64, 1), 'echo.onnx')
+
+        for name, kind in {'half': TensorProto.FLOAT16, 'bytes': TensorProto.UINT8, 'strings': TensorProto.STRING}.items():
+            onnx.save(model_of([helper.make_node('Identity', ['x'], ['y'])], 'x', kind, 1), f'{name}.onnx')
+        weights = [numpy_helper.from_array(numpy.float32([[1], [10], [100]]), 'w')]
+        model = model_of([helper.make_node('MatMul', ['x', 'w'], ['y'])], 'x', TensorProto.FLOAT, 1, weights)
+        model.graph.input[0].CopyFrom(helper.make_tensor_value_info('x', TensorProto.FLOAT, [4, 3]))
+        model.graph.output[0].CopyFrom(helper.make_tensor_value_info('y', TensorProto.FLOAT, [4, 1]))
+        onnx.save(model, 'batch.onnx')
 
         os.mkdir('external')
         nodes = [

@@ -48,6 +48,35 @@ public sealed class ModelSelectionTests(RefereedCluster cluster) : IDisposable
                 .OfType<double>()));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task SupportVectors_HaveTheRocAucOfScikitLearnsDecisionFunction(int classes)
+    {
+        var (learning, file) = (cluster.Client.Learning, _folder.File("points.csv"));
+        var expected = await Python.RunAsync($"""
+            import json, sys, numpy, pandas
+            from sklearn import metrics, svm
+            random = numpy.random.RandomState(1)
+            y = random.randint({classes}, size=200)
+            x = random.normal(size=(200, 2)) + numpy.eye(3, 2)[y]
+            pandas.DataFrame(x).add_prefix('x').assign(y=y).to_csv(sys.argv[1], index=False)
+            truth = y if {classes} == 2 else numpy.eye(3)[y]
+            values = [model.fit(x, y).decision_function(x) for model in [svm.SVC(tol=1e-6), svm.LinearSVC(tol=1e-9)]]
+            print(json.dumps([score(truth, one) for one in values for score in [metrics.roc_auc_score, metrics.average_precision_score]]))
+            """, file);
+        var table = await learning.ReadAsync(file, null, Token);
+        var scores = new List<double>();
+
+        foreach (var estimator in new Estimator[] { new SVC { Tol = 1e-6 }, new LinearSVC() })
+        {
+            var score = await (await estimator.FitAsync(table, "y", null, Token)).ScoreAsync(table, Token);
+            scores.AddRange(score.RocAuc ?? double.NaN, score.AveragePrecision ?? double.NaN);
+        }
+
+        AssertNear(expected, 1e-3, scores);
+    }
+
     [LongTheory]
     [InlineData(1300, 101, 101, 1)]
     [InlineData(50, 70, 20, 1)]

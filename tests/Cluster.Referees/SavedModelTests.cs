@@ -85,6 +85,36 @@ public sealed class SavedModelTests(RefereedCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task MissingCategories_HaveThePredictionsOfScikitLearn_AlsoInOnnxRuntime()
+    {
+        var (check, file) = (new OnnxCheck(cluster.Client, _folder.Path), _folder.File("houses.csv"));
+        var expected = await Python.RunAsync("""
+            import json, sys, numpy, pandas
+            from sklearn import linear_model, pipeline, preprocessing
+            random = numpy.random.RandomState(1)
+            t = pandas.DataFrame({'extra': random.choice(['Pool', 'None', '?', ''], 90), 'tick': random.choice(['x', ''], 90)})
+            t['y'] = 100 * (t.extra == 'Pool') + 30 * (t.extra == 'None') + 7 * (t.tick == 'x') + random.normal(size=90)
+            t.to_csv(sys.argv[1], index=False)
+            x = pandas.read_csv(sys.argv[1], keep_default_na=False, na_values=['', '?'])[['extra', 'tick']]
+            model = pipeline.make_pipeline(preprocessing.OneHotEncoder(sparse_output=False), linear_model.Ridge()).fit(x, t.y)
+            print(json.dumps(model.predict(x).tolist()))
+            """, file);
+        var table = await cluster.Client.Learning.ReadAsync(file, null, Token);
+        var boosting = new HistGradientBoostingRegressor { MinSamplesLeaf = 2, MaxIter = 5 };
+        Pipeline[] pipelines = [new(new OneHotEncoder(), new Ridge()), new(new SimpleImputer(), new OneHotEncoder(), new Ridge())];
+
+        foreach (var pipeline in pipelines)
+        {
+            var answers = await check.AddAsync("ridge", await pipeline.FitAsync(table, "y", null, Token), OnnxCheck.Rows(file));
+            Assert.All(expected.EnumerateArray().Zip(answers), two => Assert.Equal(two.First.GetDouble(), two.Second.Number!.Value, 1e-9));
+        }
+
+        var boosted = await new Pipeline(new SimpleImputer(), boosting).FitAsync(table, "y", null, Token);
+        await check.AddAsync("boosting", boosted, OnnxCheck.Rows(file));
+        await check.AssertSameAnswersAsync();
+    }
+
+    [Fact]
     public async Task TwoClassForest_SavedByAnEarlierVersion_AnswersRightly_AndIsRepairedBySavingIt()
     {
         var (check, file) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(Data, "onnx", "forest_3ca0306.onnx"));

@@ -25,6 +25,9 @@ internal static class Networks
             .AddTorchNetwork("pixel", (features, outputs) => Sequential(
                 Unflatten(1, [features, 1, 1]), BatchNorm2d(features), Flatten(), Linear(features, outputs)))
             .AddTorchNetwork("residual", (features, outputs) => new Residual(features, outputs))
+            .AddTorchNetwork("softmax", (features, outputs) => Sequential(Linear(features, outputs), Softmax(1)))
+            .AddTorchNetwork("sigmoid", (features, outputs) => Sequential(Linear(features, outputs), Sigmoid()))
+            .AddTorchNetwork("logarithms", (features, outputs) => Sequential(Linear(features, outputs), LogSoftmax(1)))
             .AddTorchNetwork("seven", (features, _) => Linear(features, 7)), losesASilo);
     }
 

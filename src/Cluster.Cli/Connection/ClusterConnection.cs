@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,8 +12,14 @@ namespace Cluster.Cli.Connection;
 /// </summary>
 internal sealed class ClusterConnection : IAsyncDisposable
 {
+    public const string TimeoutKey = "Cluster:Client:ConnectTimeout";
+
+    private const string TimeoutVariable = "Cluster__Client__ConnectTimeout";
+
     /// <summary>A running silo responds in well under a second.</summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private readonly IAsyncDisposable? _owned;
 
@@ -29,6 +36,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public static async Task<ClusterConnection> OpenAsync(ClusterLocation location, TextWriter? log, CancellationToken cancellationToken)
     {
         var configuration = location.ClientConfiguration();
+        var timeout = TimeoutOf(configuration[TimeoutKey]);
         var services = new ServiceCollection();
         services.AddSingleton(configuration);
         services.AddLogging(logging =>
@@ -37,12 +45,12 @@ internal sealed class ClusterConnection : IAsyncDisposable
                 logging.AddProvider(new WriterLoggerProvider(log));
         });
         // This timeout reports unreachable silos. The outer deadline covers a membership store that hangs.
-        services.AddCluster(configuration, options => options.ConnectTimeout = ConnectTimeout - TimeSpan.FromSeconds(5));
+        services.AddCluster(configuration, options => options.ConnectTimeout = timeout);
         var provider = services.BuildServiceProvider();
         var started = new List<IHostedService>();
         try
         {
-            await StartAsync(provider, started, cancellationToken);
+            await StartAsync(provider, started, timeout + Grace, cancellationToken);
             return new ClusterConnection(provider.GetRequiredService<ClusterClient>(), new StartedServices(provider, started));
         }
         catch
@@ -54,13 +62,21 @@ internal sealed class ClusterConnection : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _owned?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private static async Task StartAsync(ServiceProvider provider, List<IHostedService> started, CancellationToken cancellationToken)
+    private static TimeSpan TimeoutOf(string? text) =>
+        text is null ? DefaultTimeout
+        : TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var timeout) && timeout.TotalSeconds is >= 1 and <= 3600 ? timeout
+        : throw new CommandFailedException(ExitCode.Usage, $"{TimeoutVariable} is '{text}'. Give 00:00:01 to 01:00:00.");
+
+    private static async Task StartAsync(
+        ServiceProvider provider, List<IHostedService> started, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        // Creating the client takes seconds on a busy machine, which is no time that a silo had to answer.
+        var services = provider.GetServices<IHostedService>().ToList();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(ConnectTimeout);
+        deadline.CancelAfter(timeout);
         try
         {
-            foreach (var service in provider.GetServices<IHostedService>())
+            foreach (var service in services)
             {
                 await service.StartAsync(deadline.Token).WaitAsync(deadline.Token);
                 started.Add(service);
@@ -70,7 +86,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
         {
             throw new CommandFailedException(
                 ExitCode.NoCluster,
-                $"No silo answered within {ConnectTimeout.TotalSeconds:0} s. See 'cluster status' and 'cluster logs silo'.",
+                $"No silo answered within {timeout.TotalSeconds:0} s. See 'cluster status' and 'cluster logs silo'. "
+                + $"To wait longer, set {TimeoutVariable}=00:01:00.",
                 e);
         }
     }

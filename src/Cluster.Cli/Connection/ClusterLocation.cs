@@ -71,9 +71,11 @@ internal sealed class ClusterLocation
             return new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
         // The AppHost's processes inherit these settings from its environment, so they are in no file.
-        var tls = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection("Cluster:Tls").AsEnumerable();
+        var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build();
+        var own = environment.GetSection("Cluster:Tls").AsEnumerable()
+            .Concat(environment.GetSection(ClusterConnection.TimeoutKey).AsEnumerable().Where(setting => setting.Value is not null));
         return File.Exists(ClientFilePath)
-            ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(tls)
+            ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(own)
                 .Build()
             : throw new CommandFailedException(
                 ExitCode.NoCluster, $"{ClientFilePath} does not exist yet: the cluster is still starting. See 'cluster status'.");

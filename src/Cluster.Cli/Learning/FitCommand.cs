@@ -86,15 +86,17 @@ internal sealed class FitCommand : CliCommand
     {
         var (name, target) = (context.Arguments.GetValue(_model), context.Arguments.GetRequiredValue(_target));
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var all = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
-        target = all.Schema.Find(target).Name;
+        var all = await _table.ReadAllAsync(context, connection.Client.Learning, cancellationToken);
         var choice = _holdout.WithFolds(_pipeline.Choice(context, (uint)context.Arguments.GetValue(_randomState)), context) with
         {
             Metric = context.Arguments.GetValue(_metric),
+            Dropped = _table.Dropped(context),
         };
-        var encoded = all.Schema.Columns.Where(column => column.IsDate && column.Name != target)
+        var features = choice.Features(all);
+        target = features.Schema.Find(target).Name;
+        var encoded = features.Schema.Columns.Where(column => column.IsDate && column.Name != target)
             .Where(_ => choice.HasDates || name == ModelChoice.Auto);
-        foreach (var warning in choice.Features(all).Warnings.Intersect(all.Drop([.. encoded.Select(column => column.Name)]).Warnings))
+        foreach (var warning in features.Drop([.. encoded.Select(column => column.Name)]).Warnings)
             context.WriteNote($"warning: {warning}");
 
         var table = all.DropMissing(target);
@@ -102,20 +104,25 @@ internal sealed class FitCommand : CliCommand
             ? (table, (await _table.ReadOtherAsync(context, connection.Client.Learning, path, cancellationToken)).DropMissing(target))
             : await _holdout.SplitAsync(context, table, target, choice, cancellationToken);
         var isClass = IsClass(context, all.Schema.Find(target), name);
-        name ??= DefaultModel(context, all.Schema, target, isClass);
+        name ??= DefaultModel(context, features.Schema, target, isClass);
         int? folds = context.Arguments.GetValue(_folds) is > 0 and var given ? given : null;
-        var (trials, model, score) = await FitProgress.ShowAsync(context, async progress =>
+        var (trials, scored, model, score) = await FitProgress.ShowAsync(context, async progress =>
         {
             var ranked = await choice.RankAsync(name, train, target, isClass, folds, progress, cancellationToken);
             var tested = await FitAsync(train);
             var heldOut = await tested.ScoreAsync(test, cancellationToken);
-            return (ranked, _holdout.Refits(context) ? await FitAsync(table) : tested, heldOut);
+            return (ranked, tested, _holdout.Refits(context) ? await FitAsync(table) : tested, heldOut);
 
             Task<TrainedModel> FitAsync(LearningTable rows) =>
                 ranked[0].Pipeline.FitAsync(choice.Features(rows), target, progress, cancellationToken);
         });
 
-        string[] warnings = [.. model.Report.Warnings, .. ModelChoice.FileWarnings(test).Except(all.Warnings), .. score.Warnings];
+        // Only the scored model has the warnings about its split.
+        string[] warnings =
+        [
+            .. scored.Report.Warnings.Union(model.Report.Warnings), .. ModelChoice.FileWarnings(test).Except(all.Warnings),
+            .. _holdout.Overlap(context, train, test), .. score.Warnings,
+        ];
         foreach (var warning in warnings.Except(all.Warnings))
             context.WriteNote($"warning: {warning}");
         var published = await _pipeline.KeepAsync(context, connection.Client, model, score, cancellationToken);

@@ -29,12 +29,15 @@ internal static class FitReport
         terminal.Output.WriteLine(isClassifier
             ? $"accuracy {Number(score.Score)} on {Count(score.Rows, "row")} held out"
             : $"R² {Number(score.Score)} on {Count(score.Rows, "row")} held out; mean error {Number(score.MeanAbsoluteError ?? 0)}");
-        if (score.LogLoss is { } loss)
+        var loss = score.LogLoss is { } value ? $"log loss {Number(value)}" : "no probabilities";
+        if (score is { RocAuc: { } area, AveragePrecision: { } precision })
         {
             var ofClass = report.Classes is [_, var positive] ? $" for {Short(positive)}" : "";
-            terminal.Output.WriteLine(score is { RocAuc: { } area, AveragePrecision: { } precision }
-                ? $"ROC AUC {Number(area)}; average precision {Number(precision)}{ofClass}; log loss {Number(loss)}"
-                : $"log loss {Number(loss)}; no ROC AUC, which needs rows of two classes and at most 20 million probabilities");
+            terminal.Output.WriteLine($"ROC AUC {Number(area)}; average precision {Number(precision)}{ofClass}; {loss}");
+        }
+        else if (score.LogLoss is not null)
+        {
+            terminal.Output.WriteLine($"{loss}; no ROC AUC, which needs rows of two classes and at most 20 million probabilities");
         }
 
         terminal.Output.WriteLine($"baseline: {ModelMetric.Baseline(score)}");
@@ -81,9 +84,12 @@ internal static class FitReport
         var terms = report.Features.Count(name => texts.Exists(text => name.StartsWith($"{text.Name}=", StringComparison.Ordinal)));
         used.RemoveAll(column => report.EmptyColumns.Contains(column.Name));
         var changed = report.Iterations is not null && used.TrueForAll(column => report.Features.Contains(column.Name)) ? [] : used;
+        var encoded = report.PCA?.Features ?? report.Features;
+        var gaps = changed.Where(column => column.Missing > 0).ToLookup(column => encoded.Contains($"{column.Name}=(missing)"));
         return string.Join("; ", new[]
         {
-            Part("missing values filled", changed.Where(column => column.Missing > 0)),
+            Part("missing values filled", gaps[false]),
+            Part("missing is a category", gaps[true]),
             Part("one column for each category", changed.Where(column => column.Kind == ColumnKind.Category)),
             Part(terms > 0 ? $"TF-IDF of {Count(terms, "term")}" : "TF-IDF", texts),
             Part("weights", weights),

@@ -75,6 +75,11 @@ internal sealed class HoldoutArguments
             : table.TrainTestSplit(size, choice.RandomState);
     }
 
+    /// <summary>Warns if a test file is a training file too.</summary>
+    public IEnumerable<string> Overlap(CommandContext context, LearningTable train, LearningTable test) =>
+        test.Files.Intersect(TestPath(context) is null ? [] : train.Files).Take(1).Select(file =>
+            $"The training has read {file} too, so its rows are not held out and the scores are too good. Give --test other rows.");
+
     private static double ParseTestSize(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;

@@ -50,12 +50,14 @@ internal sealed record RankedModel(
 
         terminal.OutputConsole().Write(table);
         if (ranking.Length > 1 && Array.Exists(ranking, model => model is { Error: null, MetricScore: null }))
-            terminal.Output.WriteLine("models without probabilities rank last; --metric balanced-accuracy compares them too");
+            terminal.Output.WriteLine("models without this score rank last; --metric balanced-accuracy compares them too");
         foreach (var model in ranking.Where(model => model.Error is not null))
             terminal.Output.WriteLine($"left out {model.Model}: {model.Error}");
         terminal.Output.WriteLine();
         if (ranking.Length > 1)
             terminal.Output.WriteLine($"best: --model {ranking[0].Options()}");
+        if (ranking is [{ Model: "svc" or "linear-svc" }, _, ..])
+            terminal.Output.WriteLine("this model gives no probabilities; --metric log-loss chooses one that does");
     }
 
     private static string Number(double? number) => string.Create(CultureInfo.InvariantCulture, $"{number:0.0000}");

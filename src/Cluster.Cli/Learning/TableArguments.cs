@@ -55,6 +55,9 @@ internal sealed class TableArguments
     private readonly Option<string[]> _missing =
         Names("--missing", "A string that marks a missing value, in addition to NA, N/A, NaN, null, ? and the empty field.", "TEXT");
 
+    private readonly Option<string[]> _notMissing =
+        Names("--not-missing", "A marker such as NA that is an ordinary category. Among strings, None is one by default.", "TEXT");
+
     private readonly Option<string[]> _categories =
         Names("--category", "A numeric column to treat as categorical, such as a postal code.", "COLUMN");
 
@@ -95,6 +98,7 @@ internal sealed class TableArguments
         {
             command.Add(_drop);
             command.Add(_categories);
+            command.Add(_notMissing);
             command.Add(_texts);
             command.Add(_dateOrder);
         }
@@ -111,7 +115,7 @@ internal sealed class TableArguments
             Option[] ofFiles = [_separator, _decimal, _dateOrder, _sheet, _noHeader, _encoding];
             if (OnlyWith is { } needed && !IsGiven(needed))
             {
-                if (Array.Find([_table, _query, _drop, _categories, _texts, _missing, .. ofFiles], IsGiven) is { } ofTable)
+                if (Array.Find([_table, _query, _drop, _categories, _texts, _missing, _notMissing, .. ofFiles], IsGiven) is { } ofTable)
                     result.AddError($"{ofTable.Name} needs {needed.Name}.");
             }
             else if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
@@ -128,12 +132,15 @@ internal sealed class TableArguments
     }
 
     /// <summary>Reads the table, without the excluded columns.</summary>
-    public async Task<LearningTable> ReadAsync(CommandContext context, ClusterLearning learning, CancellationToken cancellationToken)
-    {
-        var table = await ReadAsync(
+    public async Task<LearningTable> ReadAsync(CommandContext context, ClusterLearning learning, CancellationToken cancellationToken) =>
+        (await ReadAllAsync(context, learning, cancellationToken)).Drop(Dropped(context));
+
+    /// <summary>Reads the table with all its columns.</summary>
+    public Task<LearningTable> ReadAllAsync(CommandContext context, ClusterLearning learning, CancellationToken cancellationToken) =>
+        ReadAsync(
             context, OptionsOf(context.Arguments), learning.ReadQueryAsync, learning.ReadTableAsync, learning.ReadAsync, cancellationToken);
-        return table.Drop(context.Arguments.GetValue(_drop) ?? []);
-    }
+
+    public string[] Dropped(CommandContext context) => context.Arguments.GetValue(_drop) ?? [];
 
     /// <summary>Reads rows to score from other files, with the same options.</summary>
     public Task<LearningTable> ReadOtherAsync(
@@ -170,6 +177,7 @@ internal sealed class TableArguments
         Sheet = arguments.GetValue(_sheet),
         HasHeader = arguments.GetValue(_noHeader) ? false : null,
         MissingValues = arguments.GetValue(_missing) ?? [],
+        NotMissing = arguments.GetValue(_notMissing) ?? [],
         Categories = arguments.GetValue(_categories) ?? [],
         Texts = arguments.GetValue(_texts) ?? [],
         Encoding = arguments.GetValue(_encoding),

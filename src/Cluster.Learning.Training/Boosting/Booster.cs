@@ -38,6 +38,10 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
         || (StopsEarly && _losses.Count > settings.NIterNoChange
             && _losses.TakeLast(settings.NIterNoChange).Min() >= _losses[^(settings.NIterNoChange + 1)] - settings.Tol);
 
+    /// <summary>Whether the training stopped early only because its losses are small beside <see cref="BoostingSettings.Tol"/>.</summary>
+    public bool StoppedTooSoon => Iterations < settings.MaxIter
+        && _losses[^1] < 0.9 * _losses[^(settings.NIterNoChange + 1)] && _losses[^1] > 1e-3 * _losses[0];
+
     /// <summary>Computes the next iteration, which the caller then adds.</summary>
     public async Task<BoostingIteration> NextAsync()
     {

@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Which rows each step of a network takes. A shard is a range of the table's rows, so a silo reads its own shards only. Each step takes a
-/// share of every shard. Each epoch shuffles a shard within windows, so a table need not fit into memory.
+/// Which rows each step of a network takes. A shard is a range of the rows in the order of <see cref="Spread"/> or of the table. Each step
+/// takes a share of every shard. Each epoch shuffles a shard within windows, so a table need not fit into memory.
 /// </summary>
 /// <param name="Rows">How many rows the table has.</param>
 /// <param name="Shards">The number of shards.</param>
@@ -29,6 +29,9 @@ internal sealed record Batches(long Rows, int Shards, int StepsPerEpoch, uint Ra
             from = to;
         }
     }
+
+    /// <summary>A random order of all rows, which gives each shard a fair sample even of a sorted table.</summary>
+    public int[] Spread() => new MersenneTwister(Seed(-1, -1)).Permutation(checked((int)Rows));
 
     /// <summary>A seed that depends on the random state and two numbers, by SplitMix64's mixing function.</summary>
     public uint Seed(long one, long other) => (uint)Mix(Mix(Mix(RandomState) + (ulong)one) + (ulong)other);

@@ -19,6 +19,9 @@ internal interface INetwork : IDisposable
     /// <summary>For each row the predicted number, or the probability of each class.</summary>
     float[] Predict(NetworkState state, float[] features);
 
+    /// <summary>Whether the outputs are probabilities already, rather than logits.</summary>
+    bool GivesProbabilities(NetworkState state);
+
     /// <summary>The weights as a PyTorch file.</summary>
     byte[] ToStateDict(NetworkState state);
 

@@ -4,7 +4,7 @@ namespace Cluster.Learning.Training;
 
 /// <summary>
 /// Replaces each column with a 0/1 indicator column per distinct value, like scikit-learn's <c>OneHotEncoder</c>. Missing values are
-/// rejected, so fill them first.
+/// rejected, so fill them first, or give them a code of their own.
 /// </summary>
 internal sealed record OneHotTrainer
 {

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Formats;
 
@@ -9,21 +10,21 @@ internal sealed class ColumnCounter(CsvSettings settings)
     /// <summary>Fields up to this length are looked up without making a string.</summary>
     public const int ShortField = 256;
 
-    private readonly HashSet<string> _markers = [];
+    private readonly Dictionary<string, long> _markers = [];
     private HashSet<string>? _values = [];
     private long _missing;
     private long _spaces;
 
     public ColumnSurvey Survey { get; } = new();
 
-    public ColumnProfile Profile => new(_missing, _values, _spaces) { Markers = [.. _markers] };
+    public ColumnProfile Profile => new(_missing, _values, _spaces) { Markers = _markers };
 
     public static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
         field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
 
     public void See(ReadOnlySpan<byte> field, long line)
     {
-        var isMissing = settings.IsMissing(field);
+        var isMissing = settings.IsMissingCategory(field);
         Survey.See(isMissing ? default : field, line);
         if (!isMissing && field.Contains((byte)' '))
             _spaces += ColumnProfile.SpacesOf(field, (byte)' ');
@@ -32,8 +33,11 @@ internal sealed class ColumnCounter(CsvSettings settings)
         else if (_values is not null)
             Add(_values, field);
         if (!field.IsEmpty && (isMissing || MissingValues.Contains(field)))
-            Add(_markers, field);
+            CountMarker(field);
     }
+
+    private void CountMarker(ReadOnlySpan<byte> field) => CollectionsMarshal.GetValueRefOrAddDefault(
+        _markers.GetAlternateLookup<ReadOnlySpan<char>>(), Decode(field, stackalloc char[ShortField]), out _)++;
 
     private void Add(HashSet<string> texts, ReadOnlySpan<byte> field)
     {
@@ -58,7 +62,8 @@ internal sealed class ColumnLoader(SourceColumn column, int file, CsvSettings se
     public bool TryRead(ReadOnlySpan<byte> field, out double value)
     {
         value = double.NaN;
-        return settings.IsMissing(field) || (_numbers is { } numbers ? numbers.TryRead(field, out value) : TryPlace(field, out value));
+        return settings.IsMissingCategory(field)
+            || (_numbers is { } numbers ? numbers.TryRead(field, out value) : TryPlace(field, out value));
     }
 
     private bool TryPlace(ReadOnlySpan<byte> field, out double value)

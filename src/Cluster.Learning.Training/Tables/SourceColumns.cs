@@ -57,9 +57,15 @@ internal sealed class SourceColumns
 
         SourceColumn WithMarkers(SourceColumn column, ColumnProfile fields)
         {
-            var markers = fields.Markers
-                .Where(text => column.Kind == SourceColumnKind.Number || settings.IsMissing(Encoding.UTF8.GetBytes(text)));
-            return column with { Markers = [.. markers.Except(settings.Missing ?? []).Order(StringComparer.Ordinal)] };
+            var undeclared = fields.Markers.Keys.Except(settings.Missing ?? []).Order(StringComparer.Ordinal).ToArray();
+            var markers = Array.FindAll(
+                undeclared, text => column.Kind == SourceColumnKind.Number || settings.IsMissingCategory(Encoding.UTF8.GetBytes(text)));
+            return column with
+            {
+                Markers = markers,
+                Marked = markers.Sum(text => fields.Markers[text]),
+                HasUndeclaredNone = undeclared.Except(markers).Except(settings.NotMissing).Contains(CsvSettings.None),
+            };
         }
     }
 

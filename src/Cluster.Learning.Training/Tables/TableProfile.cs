@@ -31,8 +31,8 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     /// <summary>A string column with more distinct values than this holds names or notes, not categories.</summary>
     public const int MaxCategories = 1000;
 
-    /// <summary>The missing-value markers seen, such as NA, including those that apply only to numbers, such as none.</summary>
-    public string[] Markers { get; init; } = [];
+    /// <summary>How often each marker of a missing value occurs, such as NA, or none, which applies only to numbers.</summary>
+    public Dictionary<string, long> Markers { get; init; } = [];
 
     /// <summary>The gaps between the words of a value. Padding does not count.</summary>
     public static int SpacesOf<T>(ReadOnlySpan<T> value, T space)
@@ -49,7 +49,7 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
         var values = Values is null || other.Values is null ? null : Values.Union(other.Values).ToHashSet();
         return new ColumnProfile(Missing + other.Missing, values?.Count > MaxCategories ? null : values, Spaces + other.Spaces)
         {
-            Markers = [.. Markers.Union(other.Markers)],
+            Markers = Markers.Concat(other.Markers).AggregateBy(one => one.Key, 0L, (sum, one) => sum + one.Value).ToDictionary(),
         };
     }
 }
@@ -92,6 +92,12 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
 
     /// <summary>The strings that are read as missing values although the user has not declared them, such as NA.</summary>
     public string[] Markers { get; init; } = [];
+
+    /// <summary>How many rows have one of the <see cref="Markers"/>.</summary>
+    public long Marked { get; init; }
+
+    /// <summary>Whether a text file has the string None, and the user has not said what it means.</summary>
+    public bool HasUndeclaredNone { get; init; }
 
     /// <summary>Whether the strings are sentences, or the user has declared them as texts.</summary>
     public bool IsFreeText { get; init; }

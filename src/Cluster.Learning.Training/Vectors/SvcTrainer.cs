@@ -46,6 +46,28 @@ internal sealed record SupportVectorClassifier(SupportFunctions Functions, long[
            select (first, second),
     ];
 
+    /// <summary>
+    /// For each class and row, scikit-learn's <c>decision_function</c>: the votes, with the sum of the functions to break ties. Two
+    /// classes have only that sum.
+    /// </summary>
+    public double[][] Decide(FeatureBlock block)
+    {
+        var pairs = Pairs(Rows);
+        var (votes, sums) = (Array.ConvertAll(Rows, _ => new double[block.Rows]), Array.ConvertAll(Rows, _ => new double[block.Rows]));
+        foreach (var ((first, second), values) in pairs.Zip(Functions.Compute(block)))
+        {
+            for (var row = 0; row < values.Length; row++)
+            {
+                votes[values[row] > 0 ? first : second][row]++;
+                sums[first][row] += values[row];
+                sums[second][row] -= values[row];
+            }
+        }
+        return pairs.Length == 1
+            ? sums
+            : [.. votes.Select((won, number) => won.Zip(sums[number], (count, sum) => count + sum / (3 * (Math.Abs(sum) + 1))).ToArray())];
+    }
+
     /// <summary>The class with the most one-vs-one votes. Ties go to the first class.</summary>
     public int[] Predict(FeatureBlock block)
     {

@@ -46,6 +46,7 @@ public sealed class ClusterLearning
         var result = await _work.RunAsync<ReadResult>(new ReadTask([.. paths], options), null, cancellationToken).ConfigureAwait(false);
         var rows = new TableRows(result.Source, [], [], string.Join(", ", paths)) { Revision = result.Revision };
         rows.Require(options.Texts.Count > 0 ? "text columns" : null);
+        rows.Require(options.NotMissing.Count > 0 ? nameof(options.NotMissing) : null, revision: 3);
         return new LearningTable(_work, rows, result.Schema, result.Rows);
     }
 
@@ -131,7 +132,7 @@ public sealed class ClusterLearning
             var table = rows.Count > 0
                 ? await ReadAsync(rows.Path, options, cancellationToken).ConfigureAwait(false)
                 : throw new LearningFailedException($"There are no rows in {name}. Training needs at least one.");
-            var schema = table.Schema with { FileWarnings = rows.Warnings };
+            var schema = table.Schema with { FileWarnings = rows.Warnings, Files = null };
             return new LearningTable(_work, table.Selected with { Name = name }, schema, table.Rows);
         }
         catch

@@ -28,6 +28,9 @@ public sealed class LearningTable
     public IReadOnlyList<string> Warnings =>
         [.. Schema.FileWarnings ?? [], .. Schema.Columns.Select(column => column.Warning).OfType<string>()];
 
+    /// <summary>Gets the files that hold the rows. Empty for a query, images and sounds, and from a silo of an earlier version.</summary>
+    public IReadOnlyList<string> Files => Schema.Files ?? [];
+
     internal LearningWork Work { get; }
 
     internal TableRows Selected => _rows;

@@ -4,6 +4,9 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelScore")]
 public sealed record ModelScore
 {
+    /// <summary>The name in <see cref="Classes"/> for all classes that the model does not know.</summary>
+    internal const string OtherClasses = "(not seen in training)";
+
     // Null from a silo of an earlier version.
     [Id(9)]
     private readonly IReadOnlyList<ClassCurve>? _curves;
@@ -54,8 +57,8 @@ public sealed record ModelScore
     public double? LogLoss { get; init; }
 
     /// <summary>
-    /// Gets a curve for each class that some but not all rows belong to. Empty if the model gives no probabilities, or if rows times
-    /// classes exceed 20 million.
+    /// Gets a curve for each class that some but not all rows belong to. Empty if rows times classes exceed 20 million. For support
+    /// vector machines, the values of the decision function take the place of probabilities.
     /// </summary>
     public IReadOnlyList<ClassCurve> Curves { get => _curves ?? []; init => _curves = value; }
 
@@ -66,10 +69,12 @@ public sealed record ModelScore
     public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
 
     /// <summary>
-    /// Gets the <see cref="Score"/> of the best constant prediction for these rows: their most frequent class, or their mean. Null for
-    /// clusters.
+    /// Gets the <see cref="Score"/> of the best constant prediction for these rows: their most frequent class that the model knows, or
+    /// their mean. Null for clusters.
     /// </summary>
-    public double? BaselineScore => Classes.Count > 0 ? Shares.Max() : MeanSquaredError is null ? null : 0;
+    public double? BaselineScore => Classes.Count > 0
+        ? Classes.Max(one => one.Name == OtherClasses ? 0 : (double)one.Rows / Rows)
+        : MeanSquaredError is null ? null : 0;
 
     /// <summary>Gets the log loss of predicting each class with its share of these rows, or null without classes.</summary>
     public double? BaselineLogLoss => Classes.Count > 0 ? Shares.Sum(share => share * Math.Log(1 / share)) : null;

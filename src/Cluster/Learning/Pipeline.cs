@@ -26,13 +26,13 @@ public enum ImputerStrategy
     /// <summary>The median of the column.</summary>
     Median,
 
-    /// <summary>The most frequent value of the column. In a tie, the smallest value wins.</summary>
+    /// <summary>The most frequent value of the column, also for categories. In a tie, the smallest value wins.</summary>
     MostFrequent,
 }
 
 /// <summary>
-/// Fills missing values: numbers according to <see cref="Strategy"/>, and categories with the most frequent category. Drops any column that
-/// has no value in any training row.
+/// Fills missing numbers according to <see cref="Strategy"/>. A missing category becomes the most frequent one only with
+/// <see cref="ImputerStrategy.MostFrequent"/>, or if every training row had a value. Drops a column without a value in any training row.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SimpleImputer")]
 public sealed record SimpleImputer : PipelineStep
@@ -55,7 +55,10 @@ public sealed record StandardScaler : PipelineStep
     public bool WithStd { get; init; } = true;
 }
 
-/// <summary>Replaces each categorical column with one 0-or-1 column per category. The new columns follow the numeric columns.</summary>
+/// <summary>
+/// Replaces each categorical column with one 0-or-1 column per category, and one for missing values if training rows have them. The new
+/// columns follow the numeric columns.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OneHotEncoder")]
 public sealed record OneHotEncoder : PipelineStep
 {

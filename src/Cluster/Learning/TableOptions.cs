@@ -8,6 +8,9 @@ public sealed record TableOptions
     [Id(20)]
     private readonly IReadOnlyList<string>? _texts = [];
 
+    [Id(21)]
+    private readonly IReadOnlyList<string>? _notMissing = [];
+
     /// <summary>
     /// Gets the field separator, an ASCII character such as <c>;</c>. By default, it is detected among comma, semicolon, tab and <c>|</c>.
     /// </summary>
@@ -23,8 +26,8 @@ public sealed record TableOptions
     public bool? HasHeader { get; init; }
 
     /// <summary>
-    /// Gets additional strings that mean a missing value. The empty field, NA, N/A, NaN, null, ? and others that pandas recognizes always
-    /// do.
+    /// Gets additional strings that mean a missing value. In text files, the empty field, NA, N/A, NaN, null, ? and others that pandas
+    /// recognizes do so by default. None does so only among numbers and dates.
     /// </summary>
     [Id(3)]
     public IReadOnlyList<string> MissingValues { get; init; } = [];
@@ -60,8 +63,14 @@ public sealed record TableOptions
     /// <summary>Gets the names of columns to treat as <see cref="TableColumn.IsFreeText">free text</see>, such as short titles.</summary>
     public IReadOnlyList<string> Texts { get => _texts ?? []; init => _texts = value; }
 
+    /// <summary>Gets the default markers of missing values that are ordinary categories instead, such as NA for Namibia.</summary>
+    public IReadOnlyList<string> NotMissing { get => _notMissing ?? []; init => _notMissing = value; }
+
     internal void Validate()
     {
+        if (NotMissing.Intersect(MissingValues).FirstOrDefault() is { } marker)
+            throw new ArgumentException($"'{marker}' is declared both as missing and as not missing. Choose one.");
+
         if (Texts.Intersect(Categories).FirstOrDefault() is { } both)
             throw new ArgumentException($"Column '{both}' is declared both as text and as categories. Choose one.");
 

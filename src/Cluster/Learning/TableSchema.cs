@@ -11,6 +11,9 @@ public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Co
     [Id(1)]
     internal IReadOnlyList<string>? FileWarnings { get; init; }
 
+    [Id(2)]
+    internal IReadOnlyList<string>? Files { get; init; }
+
     /// <summary>Finds a column by name. Case is ignored unless two column names differ only in case.</summary>
     /// <exception cref="ArgumentException">The column does not exist.</exception>
     public TableColumn Find(string name) =>

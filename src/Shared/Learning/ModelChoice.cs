@@ -27,12 +27,15 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
     /// <summary>The column whose groups stay within a fold, or null. It is not a feature.</summary>
     public string? Group { get; init; }
 
+    /// <summary>The columns that are not features. They stay in the table until it is split, since one of them may be the time.</summary>
+    public IReadOnlyList<string> Dropped { get; init; } = [];
+
     /// <summary>The warnings that matter for a table to score: those about its files, such as a row of totals.</summary>
     public static IReadOnlyList<string> FileWarnings(LearningTable table) =>
         table.Drop([.. table.Schema.Columns.Select(column => column.Name)]).Warnings;
 
-    /// <summary>The table without the column of groups, whose held-out values no model has seen.</summary>
-    public LearningTable Features(LearningTable table) => Group is null ? table : table.Drop(Group);
+    /// <summary>The table without the dropped columns and the column of groups, whose held-out values no model has seen.</summary>
+    public LearningTable Features(LearningTable table) => table.Drop(Group is null ? Dropped : [.. Dropped, Group]);
 
     /// <summary>The pipeline of a model without a target.</summary>
     /// <exception cref="ArgumentException">A setting does not exist, or its value is not valid.</exception>

@@ -44,7 +44,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         var table = await Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token);
 
         Assert.Contains("Put a OneHotEncoder into the pipeline", await FailureAsync(new SVC()));
-        Assert.Contains("Column 'sex' has no value in line 5 of ", await FailureAsync(new Pipeline(new OneHotEncoder(), new SVC())));
+        Assert.Contains("'bill_length_mm' has no value in line 5 of ", await FailureAsync(new Pipeline(new OneHotEncoder(), new SVC())));
         Assert.Contains("Use a classifier", await FailureAsync(new Ridge()));
         Assert.Contains(
             "MinSamplesSplit is 1",

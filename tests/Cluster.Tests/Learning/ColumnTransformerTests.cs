@@ -10,7 +10,7 @@ public sealed class ColumnTransformerTests(SharedLearningCluster shared)
     {
         ["body_mass_g", "bill_length_mm"] = [new SimpleImputer { Strategy = ImputerStrategy.Median }, new StandardScaler()],
         [Columns.Numbers] = [new SimpleImputer()],
-        ["sex"] = [new SimpleImputer(), new OneHotEncoder()],
+        ["sex"] = [new SimpleImputer { Strategy = ImputerStrategy.MostFrequent }, new OneHotEncoder()],
         ["island"] = [new OneHotEncoder()],
     };
 

@@ -70,8 +70,8 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Equal("", string.Join("", run.Error.Split('\n').Where(line => line.StartsWith("error", StringComparison.Ordinal))));
         Assert.StartsWith("accuracy ", run.Output, StringComparison.Ordinal);
         Assert.Contains(
-            "missing values filled: bill_length_mm, bill_depth_mm, flipper_length_mm, body_mass_g, sex; one column for each category: "
-                + "island, sex",
+            "missing values filled: bill_length_mm, bill_depth_mm, flipper_length_mm, body_mass_g; missing is a category: sex; "
+                + "one column for each category: island, sex",
             run.Output,
             StringComparison.Ordinal);
         Assert.Contains("Chinstrap", run.Output, StringComparison.Ordinal);

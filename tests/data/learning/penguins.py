@@ -1,4 +1,4 @@
-"""Writes penguins.json: scores of scikit-learn 1.2 pipelines on a table with categories and missing values. Rows without a target are left out first."""
+"""Writes penguins.json: scores of scikit-learn 1.9 pipelines on a table with categories and missing values. Rows without a target are left out first."""
 import csv
 import json
 
@@ -28,7 +28,7 @@ def score(target, scale, estimator):
         x[:, column] = [np.nan if value is None else value for value in x[:, column]]
     y = np.array([row[target] if target in CATEGORIES else float(row[target]) for row in used])
     number_steps = [SimpleImputer()] + ([StandardScaler()] if scale else [])
-    text_steps = [SimpleImputer(missing_values=None, strategy="most_frequent"), OneHotEncoder(handle_unknown="ignore")]
+    text_steps = [OneHotEncoder(handle_unknown="ignore")]
     features = ColumnTransformer([("numbers", make_pipeline(*number_steps), numbers), ("texts", make_pipeline(*text_steps), texts)])
     train, test, train_y, test_y = train_test_split(x, y, test_size=0.2, random_state=42)
     return make_pipeline(features, estimator).fit(train, train_y).score(test, test_y)

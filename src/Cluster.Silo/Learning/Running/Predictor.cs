@@ -17,6 +17,9 @@ internal abstract record Predictor
     /// <param name="classes">How many classes there are.</param>
     public virtual (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes) => (Predict(block), null);
 
+    /// <summary>For a classifier without probabilities, how strongly each row points to each class. A class may lack its values.</summary>
+    public virtual Dictionary<int, double[]>? Decide(FeatureBlock block) => null;
+
     /// <summary>Adds this model's details to the report.</summary>
     public abstract ModelReport Describe(ModelReport report);
 
@@ -55,6 +58,12 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
         return (Predict(block), scores);
     }
 
+    public override Dictionary<int, double[]> Decide(FeatureBlock block)
+    {
+        var values = Model.Decide(block);
+        return Model.Classes.Zip(values is [var second] ? [Array.ConvertAll(second, value => -value), second] : values).ToDictionary();
+    }
+
     public override ModelReport Describe(ModelReport report) => report with
     {
         Coefficients = [.. Model.Functions.Select(function => function.Coefficients)],
@@ -66,6 +75,8 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
 internal sealed record SupportClassPredictor(SupportVectorClassifier Model) : Predictor
 {
     public override double[] Predict(FeatureBlock block) => Numbers(Model.Predict(block));
+
+    public override Dictionary<int, double[]> Decide(FeatureBlock block) => Model.Decide(block).Index().ToDictionary();
 
     public override ModelReport Describe(ModelReport report) => report with { SupportVectors = Model.Functions.Vectors.Length };
 }
@@ -129,8 +140,17 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
         LossCurve = LossCurve,
         ValidationScores = ValidationScores,
         LayerWithoutOnnx = Network.FindLayerWithoutOnnx(),
-        Warnings = TrainingWarnings.Divergence(LossCurve) is { } rise
-            ? [.. report.Warnings, $"{rise} Lower the learning rate."]
-            : report.Warnings,
+        Warnings = [.. report.Warnings, .. Warnings()],
     };
+
+    private IEnumerable<string> Warnings()
+    {
+        if (TrainingWarnings.Divergence(LossCurve) is { } rise)
+            yield return $"{rise} Lower the learning rate.";
+        if (Shape.Classes > 1 && Network.GivesProbabilities(State))
+        {
+            yield return $"Network '{Shape.Name}' ends with Softmax or Sigmoid, and Cluster applies Softmax to its outputs, so the model "
+                + "learns slowly and its probabilities are too even. Remove that layer: the network must give logits.";
+        }
+    }
 }

@@ -148,10 +148,14 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             : throw new TableException(
                 $"Column '{source.Columns[columns[0]].Name}' holds strings. Put a OneHotEncoder into the pipeline, or drop the column.");
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
-        if (steps.Any(step => step is SimpleImputer))
+        var imputer = steps.OfType<SimpleImputer>().FirstOrDefault();
+        if (imputer is not null)
             categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
         if (categories.Width == 0)
             return categories;
+        var keepsMissing = imputer is null ? !isOrdinal : imputer.Strategy != ImputerStrategy.MostFrequent;
+        if (keepsMissing && Array.Exists(columns, column => source.Columns[column].Missing > 0))
+            categories = await KeepMissingAsync(categories, isOrdinal);
         var encoder = await trainer("categories", categories).RunAsync(start);
         foreach (var (category, known) in categories.Categories.Zip(encoder.Categories))
         {
@@ -164,6 +168,17 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         }
 
         return categories with { Encoder = encoder };
+    }
+
+    // Where training rows lack a value, it gets the code after the last category. Boosting has a bin for it instead.
+    private async Task<Preparation> KeepMissingAsync(Preparation columns, bool isOrdinal)
+    {
+        var ranges = await trainer("missing values", columns with { CategoryFill = null }).RunAsync(new RangePass());
+        var codes = columns.Categories.Select((category, i) =>
+            ranges.Columns[i].Missing == 0 ? columns.CategoryFill?.Values[i] ?? double.NaN
+            : isOrdinal ? double.NaN
+            : source.Columns[category.Index].Categories.Length);
+        return columns with { CategoryFill = new FittedImputer([.. codes]) };
     }
 
     // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.
@@ -183,5 +198,12 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             CategoryColumn[] categories = [.. columns.Categories.ExceptBy(_empty, category => category.Index)];
             return await FillAsync(new Preparation([.. columns.Numbers.Except(_empty)], categories), strategy);
         }
+    }
+
+    private sealed record RangePass : Pass<TableRange, TableRange>
+    {
+        protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
+
+        protected override TrainingStep<TableRange> Next(TableRange merged) => new Trained<TableRange>(merged);
     }
 }

@@ -6,8 +6,6 @@ namespace Cluster.Learning.Running;
 /// <summary>Computes the quality metrics that users see.</summary>
 internal static class Scores
 {
-    public const string OtherClasses = "(not seen in training)";
-
     /// <summary>A number as the name of a class.</summary>
     public static string Text(double number) => number.ToString("r", CultureInfo.InvariantCulture);
 
@@ -47,8 +45,8 @@ internal static class Scores
             Classes = [.. shown.Select((number, i) =>
             {
                 var scores = counts.Score(number);
-                return new ClassScore(
-                    number < classes.Length ? classes[number] : OtherClasses, scores.Precision, scores.Recall, scores.F1, matrix[i].Sum());
+                var name = number < classes.Length ? classes[number] : ModelScore.OtherClasses;
+                return new ClassScore(name, scores.Precision, scores.Recall, scores.F1, matrix[i].Sum());
             })],
             ConfusionMatrix = matrix,
         };

@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.Formats;
 using Cluster.Learning.Training;
 
@@ -36,7 +35,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             CheckMarkers(source.Columns[index], category.Categories, source.Settings);
             return source.Columns[index].Kind == SourceColumnKind.Number
                 ? new CategoryColumn(index, Numbers: NumbersOf(category.Name, category.Categories))
-                : new CategoryColumn(index, Codes(source.Columns[index], category.Categories, -1));
+                : new CategoryColumn(index, category.CodesOf(source.Columns[index]));
         }),
     };
 
@@ -51,9 +50,12 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             throw new TableException($"Column '{Target}' holds nothing that can be compared with the predictions.");
         if (Classes.Length == 0)
             return new TargetColumn(index, null, AsNumbers(column), 0);
-        return column.Kind == SourceColumnKind.Category
-            ? new TargetColumn(index, null, Codes(column, Classes, Classes.Length), Classes.Length)
-            : new TargetColumn(index, NumbersOf(Target, Classes), null, Classes.Length);
+        CheckMarkers(column, Classes, source.Settings);
+        if (column.Kind == SourceColumnKind.Number)
+            return new TargetColumn(index, NumbersOf(Target, Classes), null, Classes.Length);
+        var match = new CategoryMatch(Classes);
+        double[] codes = [.. column.Categories.Select(text => match.IndexOf(text) is >= 0 and var code ? code : Classes.Length)];
+        return new TargetColumn(index, null, codes, Classes.Length);
     }
 
     private static int FindAny(TableSource source, string name) => source.IndexOf(name) is >= 0 and var index
@@ -70,17 +72,15 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
                 ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different strings in this table.");
     }
 
-    // Parquet and SQL can have the category NA, and a text file can have "none" next to "3+". Here they would silently become missing.
+    // Training may have kept the category NA, and a text file can have "none" next to "3+". Here they would silently become missing.
     private static void CheckMarkers(SourceColumn column, string[] known, CsvSettings settings)
     {
         if (column.Markers.Intersect(known).FirstOrDefault() is not { } marker)
             return;
-        var remedy = settings.IsMissing(Encoding.UTF8.GetBytes(marker))
-            ? "read the file through SQL (ReadQueryAsync, --query)"
-            : "declare the column as categories (TableOptions.Categories, --category)";
         throw new TableException(
-            $"The model knows the category '{marker}' of column '{column.Name}', which is a missing value in this table. To keep the "
-            + $"category, {remedy}. Otherwise declare it as missing (TableOptions.MissingValues, --missing).");
+            $"The model knows '{marker}' in column '{column.Name}', which is a missing value in this table. To keep it, "
+            + $"{MarkerWarnings.Remedy(column, marker, settings)}. "
+            + "Otherwise declare it as missing (TableOptions.MissingValues, --missing).");
     }
 
     private int FindNumbers(TableSource source, string name)
@@ -115,12 +115,6 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         return twice < 0 ? numbers : throw new TableException(
             $"Column '{name}' holds numbers in this table, and the model knows '{known[twice]}' in several spellings. "
             + "Name the column in TableOptions.Categories when you read the table.");
-    }
-
-    private static double[] Codes(SourceColumn column, string[] known, double unknown)
-    {
-        var match = new CategoryMatch(known);
-        return Array.ConvertAll(column.Categories, category => match.IndexOf(category) is var code and >= 0 ? code : unknown);
     }
 }
 
@@ -160,10 +154,35 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
             .. Numbers,
             .. features.Dates.Select(date => date.ToString()),
             .. Categories.SelectMany((category, i) =>
-                features.OneHot?[i].Select(code => $"{category.Name}={category.Categories[(int)code]}") ?? [category.Name]),
+                features.OneHot?[i].Select(code => category.FeatureOf((int)code)) ?? [category.Name]),
             .. features.Texts?.Names(Texts!) ?? [],
         ];
 }
 
-/// <summary>A category column with its categories.</summary>
-internal sealed record CategoryNames(string Name, string[] Categories);
+/// <summary>A category column with its categories. The last one is empty if missing values are a category of their own.</summary>
+internal sealed record CategoryNames(string Name, string[] Categories)
+{
+    /// <summary>The strings that meant a missing value in training; null up to release 0.4.0.</summary>
+    public string[]? Markers { get; init; }
+
+    /// <param name="column">The column of the training table.</param>
+    /// <param name="fill">The code that replaces a missing value, if any.</param>
+    /// <param name="settings">The options of the training table.</param>
+    public static CategoryNames Of(SourceColumn column, double? fill, CsvSettings settings) =>
+        new(column.Name, fill == column.Categories.Length ? [.. column.Categories, ""] : column.Categories)
+        {
+            Markers = [.. column.Markers.Union(settings.Missing ?? []).Except(column.Categories.Append(""))],
+        };
+
+    public string FeatureOf(int code) => $"{Name}={(Categories[code] is "" ? "(missing)" : Categories[code])}";
+
+    /// <summary>Whether None in this column is missing. Earlier releases read it so, and their models keep their predictions.</summary>
+    public bool MissesNone(SourceColumn column) => Markers is null && column.HasUndeclaredNone && !Categories.Contains(CsvSettings.None);
+
+    /// <summary>The model's code for each category of a table's column: NaN if it is missing, and -1 if it is unknown.</summary>
+    public double[] CodesOf(SourceColumn column)
+    {
+        var (match, markers) = (new CategoryMatch(Categories), MissesNone(column) ? [CsvSettings.None] : Markers ?? []);
+        return Array.ConvertAll(column.Categories, text => markers.Contains(text) ? double.NaN : match.IndexOf(text));
+    }
+}

@@ -50,6 +50,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         {
             DayFirst = options.DayFirst,
             Texts = [.. options.Texts],
+            NotMissing = [.. options.NotMissing],
             UnclearAsStrings = options.UnclearAsStrings,
             IsEdgeList = isEdgeList,
         };
@@ -114,6 +115,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         })])
     {
         FileWarnings = Warnings,
+        Files = Array.ConvertAll(Files, file => file.File.Path),
     };
 
     /// <summary>The warnings about the files, and about the columns that are not dropped.</summary>

@@ -132,17 +132,22 @@ internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) :
             return new Comparison(null, new RegressionScore().Add(block.Target, Model.Predict(block)));
         var (predicted, scores) = WithLoss ? Model.PredictWithScores(block, Classes - 1) : (Model.Predict(block), null);
         var truth = Whole(block.Target);
+        var ranked = WithLoss && WithCurves ? scores ?? Decisions(block) : null;
         return new Comparison(ConfusionMatrix.Of(truth, Whole(predicted), Classes), null)
         {
             Loss = scores is null ? null : ProbabilityScores.LogLoss(truth, scores),
-            Rows = scores is not null && WithCurves ? [new ScoredRows(truth, scores)] : [],
+            Rows = ranked is null ? [] : [new ScoredRows(truth, ranked)],
         };
     }
+
+    private double[][]? Decisions(FeatureBlock block) => Model.Decide(block) is { } values
+        ? [.. Enumerable.Range(0, Classes - 1).Select(number => values.GetValueOrDefault(number) ?? new double[block.Rows])]
+        : null;
 
     private static int[] Whole(double[] values) => Array.ConvertAll(values, value => (int)value);
 }
 
-/// <summary>The classes of some rows, and for each class their probabilities.</summary>
+/// <summary>The classes of some rows, and for each class their probabilities or decision values.</summary>
 internal sealed record ScoredRows(int[] Truth, double[][] Probabilities);
 
 /// <summary>How predictions compare with the target.</summary>

@@ -36,12 +36,14 @@ internal static class PreparationGraph
             var known = features.Encoder!.Categories[i];
             List<string> texts = [.. known.Select(code => names.Categories[i].Categories[(int)code])];
             var match = new CategoryMatch(texts);
-            texts.AddRange(match.OtherSpellings());
+            var markers = names.Categories[i].Markers ?? [];
+            texts.AddRange(match.OtherSpellings().Except(markers));
             var places = texts.ConvertAll(text => (long)match.IndexOf(text));
             if (features.CategoryFill is { } fill && Array.IndexOf(known, fill.Values[i]) is var filled and >= 0)
             {
-                texts.Add("");
-                places.Add(filled);
+                string[] missing = [.. markers.Prepend("").Except(texts)];
+                texts.AddRange(missing);
+                places.AddRange(missing.Select(_ => (long)filled));
             }
             else if (known.Length == 0)
             {

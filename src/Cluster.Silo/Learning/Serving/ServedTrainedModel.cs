@@ -41,7 +41,7 @@ internal sealed class ServedTrainedModel : ServedModel
             Inputs =
             [
                 .. numbers.Select(name => new ModelInput(name, [])),
-                .. categories.Select((category, i) => new ModelInput(category.Name, known[i], true)),
+                .. categories.Select((category, i) => new ModelInput(category.Name, Array.FindAll(known[i], text => text != ""), true)),
                 .. (model.Names.Texts ?? []).Select(name => new ModelInput(name, [], true)),
             ],
             Classes = model.Classes,
@@ -215,6 +215,8 @@ internal sealed class ServedTrainedModel : ServedModel
 
     private double Category(string name, string text, int index, ref List<string>? warnings)
     {
+        if (_model.Names.Categories[index].Markers?.Contains(text) == true)
+            return double.NaN;
         if (_categories[index].IndexOf(text) is var place and >= 0)
             return _model.Features.Encoder!.Categories[index][place];
         var why = _model.Features.Encoder!.WhyUnknown(_model.Names.Categories[index].Categories.Length);

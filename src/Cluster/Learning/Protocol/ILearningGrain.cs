@@ -223,7 +223,7 @@ internal sealed record ReadResult(
     : LearningResult
 {
     /// <summary>The revision of this build.</summary>
-    public const int Newest = 2;
+    public const int Newest = 3;
 }
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>

@@ -13,7 +13,8 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         var fitted = await FitAsync(Table("rare.csv"), options);
         var byLoss = await FitAsync(Table("rare.csv"), $"{options} --folds 2 --metric log-loss");
 
-        Assert.Equal("logistic", fitted.GetProperty("model").GetString());
+        var best = fitted.GetProperty("ranking").EnumerateArray().Take(2).Select(model => model.GetProperty("model").GetString());
+        Assert.Equal(["linear-svc", "logistic"], best);
         Assert.Equal(0.63, fitted.GetProperty("rocAuc").GetDouble(), 0.01);
         var losses = byLoss.GetProperty("ranking").EnumerateArray().Take(4).Select(model => model.GetProperty("metricScore").GetDouble());
         Assert.Equal(losses.Order(), losses);

@@ -164,7 +164,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         var error = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync("1\nnone", null));
         var amongMany = await PredictAsync($"none\n{string.Join('\n', Enumerable.Range(0, 1500))}", new() { Categories = ["garage"] });
 
-        Assert.Matches("category 'none' of column 'garage'.*--category", error.Message);
+        Assert.Matches("knows 'none' in column 'garage'.*--category", error.Message);
         Assert.Equal(9, amongMany[0]);
         Assert.Equal([1, 9], await PredictAsync("1\nnone", new() { Categories = ["garage"] }));
         Assert.Equal([1, 1], await PredictAsync("1\nnone", new() { MissingValues = ["none"] }));
@@ -185,7 +185,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
 
         var error = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictToFileAsync(table, Output, null, null, Token));
 
-        Assert.Matches("category 'NA' of column 'region'.*--query", error.Message);
+        Assert.Matches("knows 'NA' in column 'region'.*--not-missing", error.Message);
     }
 
     [Fact]

@@ -8,6 +8,9 @@ internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses, bo
     private const string NoSplit =
         "No tree found a split, so the model predicts the same for all rows. Lower MinSamplesLeaf, or train on more rows.";
 
+    /// <inheritdoc cref="Booster.StoppedTooSoon"/>
+    public bool StoppedTooSoon { get; init; }
+
     public override double[] Predict(FeatureBlock block) => Model.Predict(block);
 
     public override (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes)
@@ -31,6 +34,8 @@ internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses, bo
     {
         if (Array.TrueForAll(Model.Trees, tree => tree.Length == 1))
             yield return NoSplit;
+        if (StoppedTooSoon)
+            yield return "The training stopped while its loss was still falling, since Tol is large for this target. Set Tol to 0.";
         if (TrainingWarnings.Divergence(Losses) is { } rise)
             yield return $"{rise} Set L2Regularization to 1, or lower LearningRate.";
     }

@@ -54,7 +54,7 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
             booster.Add(iteration);
             _learner.CheckSize((nodes += iteration.Trees.Sum(tree => tree.Length)) * BoostingGraph.MinNodeBytes);
         }
-        return new BoostingPredictor(booster.Model, [.. booster.Losses], booster.StopsEarly);
+        return new BoostingPredictor(booster.Model, [.. booster.Losses], booster.StopsEarly) { StoppedTooSoon = booster.StoppedTooSoon };
     }
 
     // Restores a step from the previous driver's journal, or computes it off the grain's scheduler and journals it.

@@ -18,9 +18,10 @@ internal sealed record SeenValues(double Min, double Max, bool HasMissing, bool 
     {
         var found = new List<(int, string, string)>();
         var (numbers, seen) = (names.Numbers.Length, names.Seen ?? []);
+        var knowsBlanks = seen is [{ HasMissing: true }] || (numbers == 0 && names.Categories.All(column => column.Categories is [.., ""]));
         foreach (var row in columns.Length == 0 ? [] : rows)
         {
-            if (names.Texts is null && seen is not [{ HasMissing: true }] && IsBlank(columns, row))
+            if (names.Texts is null && !knowsBlanks && IsBlank(columns, row))
             {
                 found.Add((row, NameOf(0), Blank));
                 continue;

@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -9,7 +10,8 @@ internal static class TrainingWarnings
     private const int MaxColumns = 10;
 
     /// <summary>Surveys the columns that a model takes as numbers and categories.</summary>
-    public static async Task<Findings> SurveyAsync(Trainer trainer, OpenTable table, long rows, Estimator estimator)
+    public static async Task<Findings> SurveyAsync(
+        Trainer trainer, OpenTable table, long rows, Estimator estimator, IReadOnlyList<RowSelection> selections)
     {
         var (learner, features, target) = (trainer.Learner, trainer.View.Features, trainer.View.Target);
         int[] used = [.. features.Numbers.SkipLast(features.Dates.Length), .. features.Categories.Select(category => category.Index)];
@@ -33,24 +35,48 @@ internal static class TrainingWarnings
         {
             // A model of one column is meant to learn the target from it.
             var hasChoice = target is not null && features.UsedColumns().Count() > 1;
-            var suspects = hasChoice ? new SuspectColumns(survey.Sample.Join(used.Length), estimator.IsClassifier) : null;
+            var suspects = target is null ? null : new SuspectColumns(survey.Sample.Join(used.Length), estimator.IsClassifier);
+            var isRandom = selections.Any(split => split is { By: null, IsInOrder: false, TestSize: > 0 })
+                && selections.All(split => split is { By: null, IsInOrder: false });
+            if (isRandom && suspects?.HasCopies([.. used.Select((_, place) => survey.Sample.Join(place))], rows) == true)
+            {
+                yield return "Many rows occur several times. A random split holds out copies of training rows, so the scores are too good. "
+                    + "Remove the copies (SELECT DISTINCT), or keep them together (--split-by-group).";
+            }
+
+            if (estimator is NeuralNet && !GradientWork.Spreads(trainer.View, rows) && suspects!.IsSorted)
+            {
+                yield return "The table is sorted by its target, and too large to spread over the shards at random, so the network learns "
+                    + "badly. Shuffle it first, for example with a query that ends with ORDER BY hash(COLUMN).";
+            }
+
             foreach (var (place, column) in used.Select(index => table.Source.Columns[index]).Index())
             {
                 var (values, isCategory) = (survey.Sample.Join(place), column.Kind == SourceColumnKind.Category);
-                if (!isCategory && column.Warning is null && SuspectColumns.IsId(column.Name, values))
+                var splitsByIt = selections.Any(split => split.IsInOrder && split.By == column.Name);
+                var isTime = splitsByIt || column.IsDate || (!isCategory && SuspectColumns.IsTime(column.Name));
+                var isQuantity = !isCategory && !isTime && column.Warning is null;
+                if (isQuantity && SuspectColumns.IsId(column.Name, values))
                 {
                     yield return $"Column '{column.Name}' has a different integer in every row, like a row number or an ID. "
-                        + "What the model learns from it does not hold for new rows. Drop it (--drop) unless it is a quantity.";
+                        + "What the model learns from it does not hold for new rows. Drop it (--drop) unless it is a quantity or a time.";
                 }
-                else if (suspects?.GivesTargetAway(values, isCategory) == true)
+                else if (hasChoice && !splitsByIt && suspects!.GivesTargetAway(values, isCategory))
                 {
                     yield return $"Column '{column.Name}' gives the target away by itself. "
                         + "If it is only known after the outcome, the scores are too good: drop it (--drop).";
                 }
-                else if (!isCategory && column.Warning is null && SuspectColumns.IsCode(column.Name, values))
+                else if (isQuantity && SuspectColumns.IsCode(column.Name, values))
                 {
                     yield return $"Column '{column.Name}' looks like IDs or codes, but the model takes its integers as quantities. "
                         + "Declare it as a category (--category), or drop it (--drop).";
+                }
+
+                if (isRandom && isTime && suspects?.ChangesSlowly(values) == true)
+                {
+                    yield return $"The target changes slowly with column '{column.Name}', so a random split scores the model on rows "
+                        + $"between those that it has learned. To see how it predicts later rows, use --split-by-time {column.Name} "
+                        + "(SplitByTimeAsync).";
                 }
 
                 if (isCategory && column.Warning is null && estimator is HistGradientBoosting boosting && features.Encoder!.IsOrdinal
@@ -63,9 +89,12 @@ internal static class TrainingWarnings
         }
     }
 
-    public static IEnumerable<string> OfClasses(string[] classes) => classes
-        .GroupBy(name => name.Trim(), StringComparer.OrdinalIgnoreCase).Where(same => same.Count() > 1).Take(MaxColumns)
-        .Select(same => $"The classes '{string.Join("' and '", same)}' differ only in case or spaces, and the model keeps them apart. "
+    public static IEnumerable<string> OfSpellings(string[] classes, CategoryNames[] columns) => Alike(classes).Take(MaxColumns)
+        .Select(names => $"The classes {names}")
+        .Concat(columns.SelectMany(
+            column => Alike(column.Categories).Take(1), (column, names) => $"In column '{column.Name}', the categories {names}")
+            .Take(MaxColumns))
+        .Select(subject => $"{subject} differ only in case or spaces, and the model keeps them apart. "
             + "If they mean the same, correct the table, or use lower(trim(...)) in a query.");
 
     /// <summary>Describes losses that end far above their minimum; otherwise returns null.</summary>
@@ -73,33 +102,8 @@ internal static class TrainingWarnings
         ? FormattableString.Invariant($"The training has diverged: its loss rose from {losses.Min():G3} to {last:G3}.")
         : null;
 
-    /// <summary>Compares a score with the best constant prediction.</summary>
-    public static IEnumerable<string> OfScore(ModelScore score)
-    {
-        if (score.MeanSquaredError > 0 && score is { Score: <= 0, Rows: > 1 })
-            yield return "The model does not beat the baseline: the mean of these rows predicts them at least as well.";
-        if (score.Classes.Count(one => one.Rows > 0) < 2)
-            yield break;
-
-        if (score.Score <= score.BaselineScore)
-        {
-            yield return $"The model does not beat the baseline: always predicting '{score.Classes.MaxBy(one => one.Rows)!.Name}' is at "
-                + "least as accurate. For a rare class, check its recall and precision.";
-        }
-        else if (score.LogLoss >= score.BaselineLogLoss)
-        {
-            yield return "The model's probabilities do not beat the baseline: the shares of the classes have a lower log loss.";
-        }
-
-        var missed = score.Classes.Where((one, i) => one.Rows > 0 && score.ConfusionMatrix.All(predicted => predicted[i] == 0)).ToList();
-        if (missed.Find(one => one.Name == Scores.OtherClasses) is { } unseen && missed.Remove(unseen))
-            yield return $"In {unseen.Rows:N0} of {score.Rows:N0} rows, the target is a class that did not occur in training.";
-        if (missed.Count > 0)
-        {
-            yield return $"The model never predicts '{string.Join("', '", missed.Take(MaxColumns).Select(one => one.Name))}'"
-                + $"{(missed.Count > MaxColumns ? " and others" : "")} for these rows. Try ClassWeight=balanced, or use the probabilities.";
-        }
-    }
+    private static IEnumerable<string> Alike(string[] names) => names.GroupBy(name => name.Trim(), StringComparer.OrdinalIgnoreCase)
+        .Where(same => same.Count() > 1).Select(same => $"'{string.Join("' and '", same)}'");
 
     /// <summary>The percentage of sampled rows whose category the encoder omits, or that no split can use.</summary>
     private static int PercentRare(double[] sample, double[] encoded, long rows, HistGradientBoosting boosting)

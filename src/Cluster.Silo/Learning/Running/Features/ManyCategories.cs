@@ -48,8 +48,8 @@ internal sealed record ManyCategories(TableSource Source, int Column) : Work
     {
         var file = source.Files[source.Parts[part].File];
         var hasMarkers = file is CsvTableFile || column >= file.Places.Length;
-        return source.LoadTexts(part, column)
-            .Select(text => text.Length == 0 || (hasMarkers && source.Settings.IsMissing(Encoding.UTF8.GetBytes(text))) ? null : text);
+        return source.LoadTexts(part, column).Select(
+            text => text.Length == 0 || (hasMarkers && source.Settings.IsMissingCategory(Encoding.UTF8.GetBytes(text))) ? null : text);
     }
 
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) =>

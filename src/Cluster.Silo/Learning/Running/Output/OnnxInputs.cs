@@ -48,6 +48,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
     {
         model = (model as ServedTrainedModel)?.TakingDays() ?? model;
         var (cells, made) = (new Lazy<Cells[]>(() => slice.Read(source, Columns)), new List<ModelPrediction>());
+        var missesNone = Array.ConvertAll(Columns, column => NamesOf(column).MissesNone(source.Columns[column.Index]));
         foreach (var batch in rows.Chunk(RowsPerBatch))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -65,7 +66,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             {
                 json.WriteNumberValue(numbers[index][row]);
             }
-            else if (numbers[index].Length > 0 ? double.IsNaN(numbers[index][row]) : IsMissing(cells.Value[place].Text(row)))
+            else if (IsMissing(place, row) || (missesNone[place] && cells.Value[place].Text(row) == CsvSettings.None))
             {
                 json.WriteNullValue();
             }
@@ -86,8 +87,14 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             }
         }
 
-        bool IsMissing(string? text) =>
-            text is null || (source.Files[slice.Part.File] is CsvTableFile && source.Settings.IsMissing(Encoding.UTF8.GetBytes(text)));
+        bool IsMissing(int place, int row) => numbers[Columns[place].Index] is [_, ..] values
+            ? double.IsNaN(values[row])
+            : cells.Value[place].Text(row) is not { } text
+                || (source.Files[slice.Part.File] is CsvTableFile && source.Settings.IsMissingCategory(Encoding.UTF8.GetBytes(text)));
+
+        // A model from another tool names no categories.
+        CategoryNames NamesOf(NamedColumn column) =>
+            model.Stored?.Names.Categories.FirstOrDefault(known => known.Name == column.Name) ?? new(column.Name, []);
     }
 
     public static IEnumerable<Cells> Outputs(ModelDescription model, List<ModelPrediction> made)

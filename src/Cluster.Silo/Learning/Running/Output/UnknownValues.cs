@@ -34,7 +34,8 @@ internal sealed record UnknownValues(string Column, long Rows, string Problem)
     {
         var numbers = features.Numbers.SkipLast(features.Dates.Length)
             .Select((index, i) => new CategoryColumn(index, features.NumberCodes?[i]).Read(columns[index]));
-        return SeenValues.Check(names, [.. numbers, .. features.Categories.Select(category => columns[category.Index])], rows)
+        var categories = features.Categories.Select(category => category.Read(columns[category.Index]));
+        return SeenValues.Check(names, [.. numbers, .. categories], rows)
             .CountBy(cell => (cell.Column, cell.Problem))
             .Select(count => new UnknownValues(count.Key.Column, count.Value, count.Key.Problem) { Kind = count.Key.Problem });
     }

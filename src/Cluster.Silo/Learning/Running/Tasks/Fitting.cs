@@ -33,7 +33,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
             [.. features.Numbers.SkipLast(features.Dates.Length).Select(index => source.Columns[index].Name)],
             [
                 .. features.Categories.Select(
-                    category => new CategoryNames(source.Columns[category.Index].Name, source.Columns[category.Index].Categories)),
+                    (category, i) => CategoryNames.Of(source.Columns[category.Index], features.CategoryFill?.Values[i], source.Settings)),
             ]);
         names = names with { Texts = features.Texts?.Columns.Select(index => source.Columns[index].Name).ToArray() };
         names = names with { Media = source.Media?.Format };
@@ -42,7 +42,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var view = learner.View(table, features, target.Column) with { Weights = weights };
         var trainer = new Trainer(learner, workers, view, cancellationToken);
         var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
-        var (seen, suspects) = await TrainingWarnings.SurveyAsync(trainer, table, rows, estimator);
+        var (seen, suspects) = await TrainingWarnings.SurveyAsync(trainer, table, rows, estimator, task.Train.Selections);
         learner.Step = Estimators.Name(estimator);
         Predictor model;
         try
@@ -82,7 +82,10 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
             Warnings = source.WarningsWithout([.. task.Train.Dropped, .. features.Dates.Select(date => date.Column)]),
         });
         report = reducers.Describe(report);
-        var warnings = TextPreparer.Warnings(source, features).Concat(TrainingWarnings.OfClasses(target.Classes)).Concat(suspects);
+        var warnings = TextPreparer.Warnings(source, features)
+            .Concat(MarkerWarnings.Of(source, features, target.Column, estimator.IsClassifier))
+            .Concat(TrainingWarnings.OfSpellings(target.Classes, names.Categories))
+            .Concat(suspects);
         report = report with { Warnings = [.. report.Warnings, .. warnings] };
         var file = await Task.Run(() => ModelFile.Write(stored, report), cancellationToken);
         learner.CheckSize(file.Length);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 using Cluster.Formats;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
@@ -7,7 +8,7 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>Divides rows by time or by group. As work, it reads the key of each row of the table.</summary>
-internal sealed record KeyedSplit(TableSource Source, int Column) : Work
+internal sealed partial record KeyedSplit(TableSource Source, int Column) : Work
 {
     public override long Size => Source.Size(1);
 
@@ -19,8 +20,11 @@ internal sealed record KeyedSplit(TableSource Source, int Column) : Work
         if (source.Media is not null)
             throw new TableException("Images and sounds have no time or group. Put the test files into a folder of their own.");
         var column = source.IndexOf(name);
-        if (selection.IsInOrder && source.Columns[column].Kind != SourceColumnKind.Number)
-            throw new TableException($"Column '{name}' holds neither dates nor numbers, so it has no order. Write dates as 2025-01-31.");
+        if (selection.IsInOrder && !HasOrder(source.Columns[column]))
+        {
+            throw new TableException(
+                $"Column '{name}' holds neither dates nor numbers, so it has no order. Write dates as 2025-01-31, or months as 2025-01.");
+        }
 
         var read = (ColumnPieces)(await learner.ComputeAsync(workers, new KeyedSplit(source, column), source))!;
         return await Task.Run(Select, cancellationToken);
@@ -47,6 +51,14 @@ internal sealed record KeyedSplit(TableSource Source, int Column) : Work
                 .Select(text => text is null ? double.NaN : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(text))))];
         return new ColumnPieces([new ColumnPiece(Source.Parts[unit].FirstRow, [keys])]);
     }
+
+    // Categories are sorted as strings, which is the order of time if all are months, all quarters or all weeks.
+    private static bool HasOrder(SourceColumn column) => column.Kind == SourceColumnKind.Number
+        || column.Categories.Select(text => Period().Match(text)).DistinctBy(match => match.Groups["mark"].Value).ToList()
+            is [{ Success: true }];
+
+    [GeneratedRegex(@"^[0-9]{4}((?<mark>[-/]|-?W)[0-9]{2}|(?<mark>-?Q)[1-4])\z")]
+    private static partial Regex Period();
 
     // The periods are those of scikit-learn's TimeSeriesSplit. Each begins with the first row of its time.
     private static Func<double, bool> ByTime(double[] times, RowSelection selection)

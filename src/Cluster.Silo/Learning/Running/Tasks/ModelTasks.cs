@@ -53,7 +53,9 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         var table = await OpenAsync(rows, model);
         var view = learner.View(table, model.FeaturesOf(table.Source), model.Target.Length == 0 ? null : model.TargetOf(table.Source));
         var score = view.Target is null ? await ScoreClustersAsync(view, model.Model) : await CompareAsync(view, model, withDetails);
-        string[] warnings = withDetails ? [.. await WarningsAsync(view, model.Names, score.Rows), .. TrainingWarnings.OfScore(score)] : [];
+        string[] warnings = withDetails
+            ? [.. await WarningsAsync(view, model.Names, score.Rows), .. ScoreWarnings.Of(score, view, model.Classes)]
+            : [];
         return new ScoreResult(score with { Warnings = warnings });
     }
 
