@@ -24,6 +24,20 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Empty(prices.SelectMany(price => price.Warnings));
     }
 
+    [Theory]
+    [InlineData("ridge", true)]
+    [InlineData("ridge --category pool", false)]
+    [InlineData("boosting", false)]
+    public async Task Tick_WrittenAsOne_IsLearnedOrReported(string model, bool warns)
+    {
+        var file = Write(File.ReadLines(Table("tick.csv")).Select(line => line.Replace("x", "1")));
+
+        var fitted = await FitAsync(file, $"--target price --model {model}");
+
+        Assert.Equal(warns, Warnings(fitted).Contains("Column 'pool' has one number and gaps"));
+        Assert.Equal(warns, fitted.GetProperty("score").GetDouble() < 0.9);
+    }
+
     [Fact]
     public async Task Row_WithoutAnyTick_IsAnOrdinaryRow()
     {

@@ -72,6 +72,13 @@ internal static class TrainingWarnings
                         + "Declare it as a category (--category), or drop it (--drop).";
                 }
 
+                if (!isCategory && survey.Range.Columns[place] is { Missing: > 0 } range && range.Smallest == range.Largest
+                    && features.NumberFill?.Values[place] is not (null or double.NaN))
+                {
+                    yield return $"Column '{column.Name}' has one number and gaps, which are filled with that number, so the model cannot "
+                        + "tell them apart. If a gap means no, declare the column as a category (--category).";
+                }
+
                 if (isRandom && isTime && suspects?.ChangesSlowly(values) == true)
                 {
                     yield return $"The target changes slowly with column '{column.Name}', so a random split scores the model on rows "
