@@ -11,7 +11,7 @@ namespace Cluster.Analyzers;
 internal static class Sending
 {
     private static readonly HashSet<string> Values =
-        ["System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid"];
+        ["System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid", "System.Globalization.CultureInfo"];
 
     private static readonly HashSet<string> Generics =
     [

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Data.Pipelines;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Compute;
@@ -75,6 +76,9 @@ internal sealed class WorkerSet : IDisposable
     private void Work()
     {
         foreach (var work in _queue.GetConsumingEnumerable())
+        {
+            using var culture = new InvariantScope();
             work();
+        }
     }
 }

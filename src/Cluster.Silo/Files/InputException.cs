@@ -1,3 +1,5 @@
+using Cluster.Data.Pipelines;
+
 namespace Cluster.Silo.Files;
 
 /// <summary>
@@ -6,6 +8,6 @@ namespace Cluster.Silo.Files;
 /// </summary>
 internal sealed class InputException(string message, Exception? innerException = null) : Exception(message, innerException);
 
-/// <summary>Thrown when the mapper fails on a file. The message names the file and the mapper's exception.</summary>
-internal sealed class MapFailedException(InputFile file, Exception failure)
-    : Exception($"{failure.GetType().Name}: {failure.Message} (while it mapped {file.Path})", failure);
+/// <summary>Thrown when the mapper fails on a file. The message names the place, the exception and its stack.</summary>
+internal sealed class MapFailedException(string place, Exception failure)
+    : Exception($"{failure.GetType().Name}: {failure.Message} (while it mapped {place}){Failures.DetailsOf(failure)}", failure);

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Graphs;
 using Cluster.Learning;
@@ -96,6 +97,7 @@ internal sealed class GraphDriver(
 
     private async Task<VertexState> IterateAsync(GraphRun run)
     {
+        using var culture = new InvariantScope();
         var program = await Task.Run(() => run.CreateProgram(_files, _services.Pregel), cancellationToken);
         var state = (learner.Journal.Find(0)?.Step as Trained<VertexState>)?.Model is { } resumed
             ? Copy(resumed)

@@ -83,7 +83,9 @@ internal sealed class PregelCode(SiloUploads uploads, IOptions<ClusterDataOption
             }
             catch (Exception e)
             {
-                throw new TableException($"The function {name} threw {e.GetType().Name} for vertex '{vertices.IdOf(vertex)}': {e.Message}");
+                throw new TableException(
+                    $"The function {name} threw {e.GetType().Name} for vertex '{vertices.IdOf(vertex)}': {e.Message}"
+                    + Failures.DetailsOf(e));
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Cluster.Data.Pipelines;
 using Cluster.Data.Uploads;
 using Cluster.Learning;
 
@@ -19,6 +20,8 @@ public sealed class GraphQuery<T>
 
     internal GraphQuery(Graph graph, GraphAlgorithm algorithm, IReadOnlyList<Assembly>? assemblies = null) =>
         (_graph, _algorithm, _assemblies) = (graph, algorithm, assemblies ?? []);
+
+    internal string? Warning { get; init; }
 
     /// <summary>Returns up to 100,000 vertex IDs with their values. See <see cref="RunAsync"/>.</summary>
     public async Task<IReadOnlyList<KeyValuePair<string, T>>> TopAsync(int count, CancellationToken cancellationToken = default) =>
@@ -66,11 +69,14 @@ public sealed class GraphQuery<T>
         {
             var result = await _graph.Graphs.RunAsync<RunGraphResult>(task, progress, cancellationToken).ConfigureAwait(false);
             var values = result.Vertices.Zip(result.Values, (id, bits) => KeyValuePair.Create(id, Unsafe.BitCast<long, T>(bits)));
-            return new GraphResult<T>([.. values], result.Count, result.Rounds, result.HasConverged) { Warnings = result.Warnings };
+            return new GraphResult<T>([.. values], result.Count, result.Rounds, result.HasConverged)
+            {
+                Warnings = Warning is null ? result.Warnings : [.. result.Warnings, Warning],
+            };
         }
-        catch (GraphFailedException e) when (code.Explains(e))
+        catch (GraphFailedException e) when (_assemblies.Count > 0)
         {
-            throw new GraphFailedException(code.Explain(e));
+            throw new GraphFailedException(code.Explains(e) ? code.Explain(e) : Failures.WithLines(e.Message));
         }
     }
 }
@@ -82,6 +88,6 @@ public sealed class GraphQuery<T>
 /// <param name="HasConverged">False if the run stopped at the given number of rounds while values were still changing.</param>
 public sealed record GraphResult<T>(IReadOnlyList<KeyValuePair<string, T>> Top, long Count, int Rounds, bool HasConverged)
 {
-    /// <summary>Gets warnings about the written file.</summary>
+    /// <summary>Gets warnings about the functions and the written file.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
@@ -185,7 +186,8 @@ internal sealed class HostedJob : IDisposable
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);
             var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException or TableException;
             var isFatal = isExplained && !StoreInputs.IsTransient(e);
-            task.SetFailed(isExplained || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}", isFatal);
+            var error = isExplained || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}{Failures.DetailsOf(e)}";
+            task.SetFailed(error, isFatal);
         }
 
         Services.Telemetry.TaskEnded(task.Attempt, outcome, Services.Time.GetElapsedTime(started));

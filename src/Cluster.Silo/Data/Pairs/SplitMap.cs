@@ -37,6 +37,9 @@ internal abstract class SplitMap(int maxLineBytes)
 
     protected void Warn(string warning) => _warnings.Add(warning);
 
+    /// <summary>The line or row that is being mapped, or null if it is not known.</summary>
+    protected virtual string? PlaceIn(FileRange range) => null;
+
     /// <summary>Maps a chunk of whole lines.</summary>
     protected abstract void Map(ReadOnlySpan<byte> lines, Combiner combiner);
 
@@ -96,7 +99,7 @@ internal abstract class SplitMap(int maxLineBytes)
         }
         catch (Exception e) when (e is not (InputException or OperationCanceledException))
         {
-            throw new MapFailedException(range.File, e);
+            throw new MapFailedException(PlaceIn(range) is { } place ? $"{place} of {range.File.Path}" : range.File.Path, e);
         }
     }
 

@@ -107,7 +107,7 @@ internal static class ParquetOutputs
         var item = Expression.Parameter(typeof(T));
         return CsvLine.IsValue(typeof(T))
             ? [Column<T>("Value", item, item)]
-            : [.. Columns.Of(typeof(T)).Select(member => Column<T>(member.Name, item, Expression.MakeMemberAccess(item, member)))];
+            : [.. new Columns(typeof(T)).All.Select(member => Column<T>(member.Name, item, Expression.MakeMemberAccess(item, member)))];
     }
 
     private static ParquetOutput<T> Column<T>(string name, ParameterExpression item, Expression member)

@@ -20,8 +20,20 @@ internal static class PipelineAssemblies
     /// <param name="file">The first assembly's file. The others are in the same folder.</param>
     /// <param name="build">The upload, which takes the place of the folder; or null.</param>
     /// <param name="options">Names the folder.</param>
-    /// <exception cref="JobCodeException">An assembly is missing, or is a different build.</exception>
+    /// <param name="isResumed">True for a stream that has started before, and must not stop because a static field has changed.</param>
+    /// <exception cref="JobCodeException">An assembly is missing or is a different build, or a static field differs.</exception>
     public static (AssemblyLoadContext? Context, IReadOnlyList<Assembly> Assemblies) Load(
+        PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options, bool isResumed = false)
+    {
+        var (context, assemblies) = Find(plan, file, build, options);
+        if (StaticFields.Restore(plan, assemblies) is not { } refusal || isResumed)
+            return (context, assemblies);
+
+        context?.Unload();
+        throw new JobCodeException(nameof(JobSpec.Settings), refusal);
+    }
+
+    private static (AssemblyLoadContext? Context, IReadOnlyList<Assembly> Assemblies) Find(
         PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options)
     {
         if (plan.Assemblies.Count == 0)

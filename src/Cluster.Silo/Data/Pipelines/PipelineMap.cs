@@ -11,11 +11,14 @@ internal sealed class PipelineMap : SplitMap
     private readonly StageFlow _flow;
     private readonly List<Reading> _readings;
     private readonly RowWriter _part = new();
+    private readonly int _maxLineBytes;
     private FileRange _range;
+    private RecordReader? _current;
 
     public PipelineMap(PipelineCode code, int split, TaskTables? tables, int maxLineBytes)
         : base(maxLineBytes)
     {
+        _maxLineBytes = maxLineBytes;
         _flow = new StageFlow(code, 0, tables, maxLineBytes);
         _flow.ConnectOutputs();
         _readings = [.. _flow.Readers.Select(reader => new Reading(reader.Key, reader.Value.Origin, reader.Value.Reader))];
@@ -25,9 +28,14 @@ internal sealed class PipelineMap : SplitMap
 
     protected override void WriteTo(ShuffleWriter output) => _flow.WriteTo(output);
 
+    protected override string? PlaceIn(FileRange range) => _current is not { Current: > 0 and var number } ? null
+        : range.File.IsParquet ? $"row {number:N0}"
+        : $"line {LineNumbers.Before(range, _maxLineBytes) + number:N0}";
+
     protected override void BeginRange(FileRange range)
     {
         _range = range;
+        _readings.ForEach(reading => reading.Reader.Current = 0);
         ForEachReader(reader => reader.Begin(range));
     }
 
@@ -68,6 +76,7 @@ internal sealed class PipelineMap : SplitMap
     /// <summary>Each source counts its own items, however the text is cut into chunks.</summary>
     private void Enter(Reading reading)
     {
+        _current = reading.Reader;
         _flow.Origin = reading.Origin;
         _flow.Begin(_part.Written);
         _flow.Positions = reading.Positions;

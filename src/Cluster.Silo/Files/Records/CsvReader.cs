@@ -122,6 +122,7 @@ internal sealed class CsvReader<T> : RecordReader
             }
             else if (row.Span.ContainsAnyExcept(_blanks) || IsEmptyRecord(source, row))
             {
+                Current = _line + line;
                 _next.Take(Make(source, row, line));
                 last = line;
             }

@@ -62,6 +62,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
             }
             else
             {
+                Current = _line + 1;
                 next.Take(Parse(line, []));
             }
         }
@@ -95,12 +96,17 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     {
         var reader = new Utf8JsonReader(text, isFinal, _state);
         var consumed = 0;
+        var (line, counted) = (_line + 1, 0);
         while (TryPassValue(ref reader, out var start))
         {
             consumed = (int)reader.BytesConsumed;
             _state = reader.CurrentState;
             if (start >= 0)
+            {
+                Current = line += text[counted..start].Count(LineFeed);
+                counted = start;
                 next.Take(Parse(text[start..consumed], text[..start]));
+            }
         }
 
         return consumed;

@@ -97,6 +97,7 @@ internal sealed class ParquetRecords<T> : RecordReader
                 continue;
 
             T record;
+            Current = before + _row.Index + 1;
             try
             {
                 record = _make(_row);

@@ -14,6 +14,9 @@ internal abstract class RecordReader
     /// <summary>Reads the whole lines within the file's first bytes. Null if the range's path still leads to the file.</summary>
     public Func<int, byte[]>? ReadHead { get; set; }
 
+    /// <summary>The number of the current record's line in its range, or of its row in a Parquet file. The first is 1.</summary>
+    public long Current { get; set; }
+
     /// <summary>Called before the first chunk of a range.</summary>
     public virtual void Begin(FileRange range)
     {
@@ -50,7 +53,10 @@ internal sealed class LineRecordReader(Receiver<string> next) : RecordReader
     public override void Read(ReadOnlySpan<byte> lines)
     {
         while (!lines.IsEmpty)
+        {
+            Current++;
             _output.Add(NextLine(ref lines));
+        }
     }
 
     public override void Complete() => next.Complete();

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;
@@ -372,7 +373,8 @@ internal sealed class StreamGrain(
     {
         try
         {
-            // The stream engine runs off the grain's scheduler.
+            // The stream engine runs off the grain's scheduler. Its sinks call the properties of the user's types.
+            using var culture = new InvariantScope();
             await Task.Run(cluster.DriveAsync, ending);
         }
         catch (Exception) when (ending.IsCancellationRequested)

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -116,6 +117,8 @@ internal sealed class HostedStream : IAsyncDisposable
 
     private async Task ReadAsync()
     {
+        // Sources construct the user's types.
+        using var culture = new InvariantScope();
         var (pause, next) = (MinDelay, 0);
         var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)

@@ -53,7 +53,7 @@ internal sealed class StreamServices(
         if (_loaded.TryGetValue(plan.Name, out var known) && known.Revision == plan.Revision)
             return known.Code;
 
-        var loaded = (plan.Revision, Code: await LoadAsync(plan));
+        var loaded = (plan.Revision, Code: await LoadAsync(plan, isResumed: true));
         return _loaded.AddOrUpdate(plan.Name, loaded, (_, other) => other.Revision == plan.Revision ? other : loaded).Code;
     }
 
@@ -71,7 +71,7 @@ internal sealed class StreamServices(
     /// <summary>Loads a stream's pipeline, with its assemblies from its upload or from the folder that is allowed.</summary>
     /// <exception cref="ClusterException">An assembly is missing, or is another build.</exception>
     /// <exception cref="OrleansException">The storage failed; a later call may succeed.</exception>
-    public async Task<StreamCode> LoadAsync(StreamPlan plan)
+    public async Task<StreamCode> LoadAsync(StreamPlan plan, bool isResumed = false)
     {
         ThrowIfUnreadable(plan);
         try
@@ -80,7 +80,7 @@ internal sealed class StreamServices(
             var build = await uploads.FetchAsync(plan.Assembly);
             var grains = provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Interfaces;
             build = pipeline.Root.Uses(ICallNode.SelectAsync) ? build?.Sharing(grains.Select(grain => grain.Assembly)) : build;
-            var (context, assemblies) = PipelineAssemblies.Load(pipeline, plan.Assembly, build, options.Value);
+            var (context, assemblies) = PipelineAssemblies.Load(pipeline, plan.Assembly, build, options.Value, isResumed);
             var code = StreamCode.Read(pipeline, assemblies, plan);
             _contexts.Add(code, context);
             return code.Calls.SelectMany(call => call.Grains)

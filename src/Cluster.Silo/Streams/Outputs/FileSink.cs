@@ -109,7 +109,28 @@ internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGua
 
 internal sealed class CsvFileSink<T>(
     CsvOutput<T> file, StreamOutput output, FileGuard? guard = null, ILogger<CsvFileSink<T>>? logger = null)
-    : FileSink<T>(file.Path, () => new CsvFormat<T>(file.EscapeFormulas), output, guard, logger);
+    : FileSink<T>(file.Path, () => new CsvFormat<T>(file.EscapeFormulas, HeaderOf(file.Path)), output, guard, logger)
+{
+    /// <summary>The columns that an earlier build has given the file, or null.</summary>
+    private static string[]? HeaderOf(string path)
+    {
+        try
+        {
+            if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+                return null;
+
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+            var head = new byte[64 << 10];
+            var end = head.AsSpan(0, RandomAccess.Read(file, head, 0)).IndexOf((byte)'\n');
+            return end < 0 ? null : Encoding.UTF8.GetString(head, 0, end).Split(',');
+        }
+        catch (Exception e) when (e is FileNotFoundException or UnauthorizedAccessException)
+        {
+            // The file was just rotated, or the first write will report that it is protected.
+            return null;
+        }
+    }
+}
 
 internal sealed class JsonFileSink<T>(
     JsonOutput<T> file, StreamOutput output, FileGuard? guard = null, ILogger<JsonFileSink<T>>? logger = null)

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
 
@@ -59,7 +60,7 @@ internal static class TableRecords
     public static Dictionary<TableColumn, Expression> Match(ParameterExpression item, TableSchema schema, RowField[]? fields)
     {
         var matches = new Dictionary<TableColumn, Expression>();
-        foreach (var (own, value) in PropertiesOf(item, fields))
+        foreach (var (own, value) in PropertiesOf(item, fields, schema))
         {
             var column = Find(own.Name, schema.Columns) ?? throw Unfit(
                 $"there is no column for {own.Name}. The columns are: {string.Join(", ", schema.Columns.Select(other => other.Name))}.");
@@ -99,7 +100,8 @@ internal static class TableRecords
         || (TableTypes.IsInteger(property) && TableTypes.IsInteger(column))
         || (TableTypes.AsDecimal(column) is not null && (TableTypes.IsInteger(property) || TableTypes.AsDecimal(property) is not null));
 
-    private static (TableColumn Column, Expression Value)[] PropertiesOf(ParameterExpression item, RowField[]? fields)
+    private static (TableColumn Column, Expression Value)[] PropertiesOf(
+        ParameterExpression item, RowField[]? fields, TableSchema? schema = null)
     {
         if (fields is not null)
             return [.. fields.Select(one => (one.Column, (Expression)Expression.Invoke(Expression.Constant(one.Read), item)))];
@@ -108,12 +110,16 @@ internal static class TableRecords
         {
             return CsvLine.IsValue(item.Type)
                 ? [Property("Value", item)]
-                : [.. Columns.Of(item.Type).Select(member => Property(member.Name, Expression.MakeMemberAccess(item, member)))];
+                : [.. MembersOf(new(item.Type)).Select(member => Property(member.Name, Expression.MakeMemberAccess(item, member)))];
         }
         catch (CannotTravelException e)
         {
             throw new TableException($"A table cannot hold {e.Message}", e);
         }
+
+        // An existing table may have been made without a computed property.
+        IEnumerable<MemberInfo> MembersOf(Columns own) =>
+            own.Stored.Concat(own.Computed.Where(member => schema is null || Find(member.Name, schema.Columns) is not null));
 
         static (TableColumn, Expression) Property(string name, Expression value)
         {

@@ -16,13 +16,14 @@ internal enum AggregateKind : byte
     Key,
 }
 
-/// <summary>The methods of a group that return one of its items.</summary>
+/// <summary>The methods of a group that depend on the order of its items.</summary>
 internal enum PickKind
 {
     First = 1,
     Last,
     MinBy,
     MaxBy,
+    Aggregate,
 }
 
 /// <summary>Evaluates a group's aggregates in call order.</summary>
@@ -40,6 +41,11 @@ internal interface IAggregates<T>
     TValue Extreme<TValue>(Func<T, TValue> selector, AggregateKind kind);
 
     T Pick<TValue>(Func<T, TValue>? selector, PickKind kind);
+
+    long CountDistinct<TValue>(Func<T, TValue> selector);
+
+    /// <summary>All items, in the order of the dataset.</summary>
+    IEnumerable<T> Items();
 }
 
 /// <summary>
@@ -229,6 +235,28 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
 
         HasFailed = false;
         return _item;
+    }
+
+    public long CountDistinct<TValue>(Func<T, TValue> selector)
+    {
+        var value = Call(selector);
+        Ask(nameof(CountDistinct), selector);
+        HasFailed = true;
+        flow.KeysWithoutKinds.Get<TValue>().Write(Key, value);
+        Emit(1, AggregateKind.Sum);
+        HasFailed = false;
+        return 1;
+    }
+
+    public IEnumerable<T> Items()
+    {
+        HasFailed = true;
+        _ = flow.IsOrdered ? Ask(nameof(Items), null, PickKind.Aggregate) : throw GroupCalls.Unordered(nameof(PickKind.Aggregate));
+        flow.WritePosition(Key);
+        flow.Rows.Get<T>().Write(Key, _item);
+        Emit(1, AggregateKind.Sum);
+        HasFailed = false;
+        return [_item];
     }
 
     /// <summary>Call it after the last item.</summary>

@@ -7,8 +7,9 @@ namespace Cluster.Data;
 /// <see cref="ToListAsync"/>, <see cref="CountAsync"/> and the methods that write files run a job, with the same guarantees as
 /// <see cref="ClusterData.StartAsync(JobOptions, CancellationToken)"/>.
 /// <para>
-/// Functions run on the silos. They may capture local variables of these types: primitives, strings, dates, Guid, enums, records, and
-/// arrays, lists, sets and dictionaries of those. The values are captured when the job starts.
+/// Functions run on the silos. They may capture local variables of these types: primitives, strings, dates, Guid, enums, cultures,
+/// records, and arrays, lists, sets and dictionaries of those. They see the values that these variables and static fields have when the job
+/// starts, and must not change them. Their current culture is the invariant culture.
 /// </para>
 /// </summary>
 public sealed class Dataset<T>
@@ -138,7 +139,7 @@ public sealed class Dataset<T>
     /// </summary>
     /// <exception cref="JobFailedException">The job failed. The message gives the cause.</exception>
     /// <exception cref="ArgumentException">
-    /// A function captures a variable that cannot be sent to the silos. The message names it.
+    /// A function changes a variable, or captures one that cannot be sent to the silos. The message names it.
     /// </exception>
     public Task<IReadOnlyList<T>> ToListAsync(CancellationToken cancellationToken = default) =>
         PipelineJob.ListAsync(Data, Node, cancellationToken);

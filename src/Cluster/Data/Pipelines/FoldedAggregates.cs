@@ -124,6 +124,14 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
         return flow.Rows.Get<T>().Read(_reader);
     }
 
+    public long CountDistinct<TValue>(Func<T, TValue> selector) => Next(nameof(CountDistinct), selector, mayLack: false).Count;
+
+    public IEnumerable<T> Items() => Next(nameof(Items), null, mayLack: false, PickKind.Aggregate).Select(pair =>
+    {
+        _reader.Load(BytesOf(pair)[Flow.LengthOfPosition(BytesOf(pair))..]);
+        return flow.Rows.Get<T>().Read(_reader);
+    });
+
     private ReadOnlySpan<byte> BytesOf(Folded pair) => _bytes.Written.Slice(pair.Start, pair.Length);
 
     private List<Folded> Next(string aggregate, Delegate? function, bool mayLack, PickKind pick = default)

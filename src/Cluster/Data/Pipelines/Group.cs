@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cluster.Data.Pipelines;
 
 namespace Cluster.Data;
@@ -30,6 +31,23 @@ public class Group<TKey, T>
 
     /// <summary>Returns the number of items that satisfy a predicate.</summary>
     public long Count(Func<T, bool> predicate) => _aggregates.Count(predicate);
+
+    /// <summary>
+    /// Returns the number of distinct values, which are compared as keys are. Null counts as a value, as in LINQ. The distinct values of
+    /// one group must fit in a silo's memory.
+    /// </summary>
+    public long CountDistinct<TValue>(Func<T, TValue> selector) =>
+        _aggregates.CountDistinct(selector ?? throw new ArgumentNullException(nameof(selector)));
+
+    /// <summary>
+    /// Folds the items with a function, in the order of the dataset. The items of one group must fit in a silo's memory. Streams do not
+    /// support it.
+    /// </summary>
+    public T Aggregate(Func<T, T, T> func) => _aggregates.Items().Aggregate(func);
+
+    /// <summary>Folds the items, beginning with a seed. See <see cref="Aggregate(Func{T, T, T})"/>.</summary>
+    public TAccumulate Aggregate<TAccumulate>(TAccumulate seed, Func<TAccumulate, T, TAccumulate> func) =>
+        _aggregates.Items().Aggregate(seed, func);
 
     /// <summary>Computes the sum of integers. The job fails if the sum overflows 64 bits.</summary>
     public long Sum(Func<T, long> selector) => _aggregates.Sum(selector);
@@ -94,6 +112,12 @@ public class Group<TKey, T>
     /// <summary>Returns the first item with the maximum key. See <see cref="MinBy{TValue}"/>.</summary>
     public T MaxBy<TValue>(Func<T, TValue> keySelector) =>
         _aggregates.Pick(keySelector ?? throw new ArgumentNullException(nameof(keySelector)), PickKind.MaxBy);
+
+    /// <summary>Throws, because a group is no sequence: <c>string.Join(",", g)</c> compiles, but cannot list the items.</summary>
+    /// <exception cref="NotSupportedException">Always.</exception>
+    [SuppressMessage("Design", "CA1065", Justification = "The name of the type would silently become the result.")]
+    public override string ToString() => throw new NotSupportedException(
+        "A group is not a sequence, and has no text. Use g.Key, or join its items with g.Aggregate(\"\", (text, item) => text + item).");
 
     private long? CountOrNull<TValue>(Func<T, TValue?> selector)
         where TValue : struct => _aggregates.Count(item => selector(item).HasValue, selector) is > 0 and var count ? count : null;

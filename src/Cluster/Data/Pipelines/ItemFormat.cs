@@ -92,7 +92,8 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
     private readonly Action<CsvLine, T> _write;
     private readonly CsvLine _line;
 
-    public CsvFormat(bool escapeFormulas)
+    /// <summary>Creates the format. If a file has a header already, that decides which computed properties are written.</summary>
+    public CsvFormat(bool escapeFormulas, string[]? header = null)
     {
         _line = new CsvLine(escapeFormulas);
         var line = Expression.Parameter(typeof(CsvLine));
@@ -104,11 +105,15 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
             return;
         }
 
-        var members = Columns.Of(typeof(T));
-        _titles = [.. members.Select(member => member.Name)];
+        var columns = new Columns(typeof(T), hasDurations: true);
+        var continues = header?.Take(columns.Stored.Count).SequenceEqual(columns.Stored.Select(member => member.Name)) == true;
+        _titles = continues ? header! : [.. columns.All.Select(member => member.Name)];
+        var values = _titles.Select((title, i) =>
+            (columns.Stored.ElementAtOrDefault(i) ?? columns.Computed.Find(member => member.Name == title)) is { } member
+                ? (Expression)Expression.MakeMemberAccess(item, member)
+                : Expression.Default(typeof(string)));
         _write = Expression.Lambda<Action<CsvLine, T>>(
-            Expression.Block(members.Select(member =>
-                Expression.Call(line, nameof(CsvLine.Add), [RecordShape.TypeOf(member)], Expression.MakeMemberAccess(item, member)))),
+            Expression.Block(values.Select(value => Expression.Call(line, nameof(CsvLine.Add), [value.Type], value))),
             line,
             item).Compile();
     }
@@ -129,26 +134,48 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
 }
 
 /// <summary>The columns of a file that items are written to.</summary>
-internal static class Columns
+internal sealed class Columns
 {
-    /// <summary>The properties of an item, each a column.</summary>
-    /// <exception cref="CannotTravelException">A property is not a scalar.</exception>
-    public static IReadOnlyList<MemberInfo> Of(Type type)
+    /// <exception cref="CannotTravelException">A stored property is not a scalar.</exception>
+    public Columns(Type type, bool hasDurations = false)
     {
-        var members = RecordShape.Of(type).Members;
-        return members.FirstOrDefault(member => !CsvLine.IsValue(RecordShape.TypeOf(member))) is { } nested
-            ? throw new CannotTravelException(type,
-                $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.")
-            : members;
+        Stored = RecordShape.Of(type).Members;
+        if (Stored.FirstOrDefault(member => !CsvLine.IsValue(RecordShape.TypeOf(member))) is { } nested)
+        {
+            throw new CannotTravelException(type,
+                $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.");
+        }
+
+        var others = type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            .Where(property => property.GetMethod is { IsPublic: true } getter && getter.GetParameters() is [])
+            .Where(property => !property.IsDefined(typeof(JsonIgnoreAttribute)) && Stored.All(member => member.Name != property.Name))
+            .ToLookup(property => CsvLine.IsValue(property.PropertyType) && (hasDurations || !IsDuration(property.PropertyType)));
+        Computed = [.. others[true]];
+        Warning = !others[false].Any() ? null
+            : $"These computed properties of {TypeNames.Of(type)} do not fit into a column, and were not written: "
+                + $"{string.Join(", ", others[false].Select(property => property.Name))}. Select their parts, or mark them [JsonIgnore].";
     }
+
+    /// <summary>The members that hold an item's state.</summary>
+    public IReadOnlyList<MemberInfo> Stored { get; }
+
+    /// <summary>The other public properties that fit into a column.</summary>
+    public List<MemberInfo> Computed { get; }
+
+    public IEnumerable<MemberInfo> All => Stored.Concat(Computed);
+
+    /// <summary>Names the computed properties that do not fit, or is null.</summary>
+    public string? Warning { get; }
 
     /// <exception cref="CannotTravelException">The items cannot be rows of a Parquet file.</exception>
     public static void ThrowIfNoParquet(Type type)
     {
-        var types = CsvLine.IsValue(type) ? [type] : Of(type).Select(RecordShape.TypeOf).ToArray();
-        if (types.Any(column => (Nullable.GetUnderlyingType(column) ?? column) == typeof(TimeSpan)))
+        var types = CsvLine.IsValue(type) ? [type] : new Columns(type).Stored.Select(RecordShape.TypeOf).ToArray();
+        if (types.Any(IsDuration))
             throw new CannotTravelException(typeof(TimeSpan), "Parquet has no columns of durations. Select a number, as TotalSeconds.");
     }
+
+    private static bool IsDuration(Type type) => (Nullable.GetUnderlyingType(type) ?? type) == typeof(TimeSpan);
 }
 
 /// <summary>

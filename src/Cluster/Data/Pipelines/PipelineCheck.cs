@@ -3,23 +3,26 @@ namespace Cluster.Data.Pipelines;
 /// <summary>Checks that a pipeline's items and keys can be serialized, by connecting it in a dry run before it starts.</summary>
 internal static class PipelineCheck
 {
+    /// <returns>The columns that the pipeline writes, or null.</returns>
     /// <exception cref="ArgumentException">A type of the pipeline cannot be sent.</exception>
-    public static void ThrowIfUnsendable(Node node, string? format)
+    public static Columns? ThrowIfUnsendable(Node node, string? format)
     {
         try
         {
-            node.Connect(new DryFlow(), new DryResult(format));
+            var result = new DryResult(format);
+            node.Connect(new DryFlow(result), result);
+            return result.Columns;
         }
         catch (CannotTravelException e)
         {
             throw new ArgumentException(
-                $"The type {TypeNames.Of(e.Type)}, which the pipeline works with, cannot be "
+                $"{TypeNames.AsSubject(e.Type)}, which the pipeline works with, cannot be "
                     + $"{(format is null ? "sent between silos" : "sent between silos or written")}: {e.Reason}",
                 e);
         }
     }
 
-    private sealed class DryFlow : Flow
+    private sealed class DryFlow(DryResult result) : Flow
     {
         public override void Connect<T>(Node<T> node, Receiver<T> next)
         {
@@ -34,7 +37,7 @@ internal static class PipelineCheck
             }
         }
 
-        public override Receiver<T> WriteTable<T>(MapOutput files) => new DryResult(ItemFormats.Parquet).Open<T>();
+        public override Receiver<T> WriteTable<T>(MapOutput files) => result.Open<T>();
 
         public override void Read<T>(SourceNode<T> source, Receiver<T> next)
         {
@@ -50,9 +53,14 @@ internal static class PipelineCheck
 
     private sealed class DryResult(string? format) : ResultSink
     {
+        public Columns? Columns { get; private set; }
+
         public override Receiver<T> Open<T>()
         {
             ItemFormats.Check<T>(format);
+            if (format is ItemFormats.Csv or ItemFormats.Parquet && !CsvLine.IsValue(typeof(T)))
+                Columns = new Columns(typeof(T), hasDurations: format == ItemFormats.Csv);
+
             return new DryReceiver<T>();
         }
     }

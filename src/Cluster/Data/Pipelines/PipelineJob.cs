@@ -60,10 +60,15 @@ internal static class PipelineJob
     private static Task<JobResult> RunAsync(
         ClusterData data, string jobId, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken)
     {
-        PipelineCheck.ThrowIfUnsendable(node, format);
+        var columns = PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
         var writer = new PlanWriter { IgnoresKinds = !data.Uploader.HasOldSilo };
         var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
+
+        // Methods that return items have no place for warnings.
+        if (writer.Warning is not null && format is null or ItemFormats.Pages)
+            Console.Error.WriteLine($"warning: {writer.Warning}");
+
         return ShipAndRunAsync();
 
         async Task<JobResult> ShipAndRunAsync()
@@ -75,7 +80,12 @@ internal static class PipelineJob
             root = await queries.ResolveAsync(counted ?? node, root, cancellationToken).ConfigureAwait(false);
 
             // An older silo would ignore a format that it does not know.
-            root = format == ItemFormats.Pages ? root with { Operator = root.Name + PlanNames.Extended } : root;
+            root = format == ItemFormats.Pages && root.Operator == root.Name
+                ? root with { Operator = root.Name + PlanNames.Extended }
+                : root;
+
+            // It would also leave out computed columns.
+            root = columns?.Computed.Count > 0 ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root;
             var options = new MapReduceOptions
             {
                 Paths = [.. root.Sources().Select(source => source.Settings.Path).Distinct()],
@@ -90,12 +100,13 @@ internal static class PipelineJob
             {
                 var result = await data.RunAsync(jobId, options with { Assembly = code.Assembly }, null, cancellationToken)
                     .ConfigureAwait(false);
-                string[] ofKeys = writer is { HasTimeKeys: true, IgnoresKinds: false } ? [TimeKeys.OldSilos] : [];
-                return result with { Warnings = queries.Warnings.Concat(result.Warnings).Concat(ofKeys).ToArray() };
+                var ofKeys = writer is { HasTimeKeys: true, IgnoresKinds: false } ? TimeKeys.OldSilos : null;
+                string?[] warnings = [.. queries.Warnings, .. result.Warnings, ofKeys, writer.Warning, columns?.Warning];
+                return result with { Warnings = warnings.OfType<string>().ToArray() };
             }
-            catch (JobFailedException e) when (code.Explains(e))
+            catch (JobFailedException e)
             {
-                throw new JobFailedException(code.Explain(e));
+                throw new JobFailedException(code.Explains(e) ? code.Explain(e) : Failures.WithLines(e.Message));
             }
         }
     }

@@ -9,6 +9,9 @@ namespace Cluster.Data.Uploads;
 /// <summary>An assembly's file on this machine, as it was when it was opened.</summary>
 internal sealed class LocalAssembly
 {
+    private static readonly Lazy<HashSet<string>> ProgramPackages =
+        new(() => [.. Directory.EnumerateFiles(AppContext.BaseDirectory, "*.deps.json").SelectMany(PackagesOf), "Cluster.Silo"]);
+
     private readonly string _path;
     private readonly string[] _references;
     private BuildFile? _file;
@@ -34,6 +37,10 @@ internal sealed class LocalAssembly
 
     /// <summary>Whether a silo may use its own copy. User projects are always uploaded, because a silo's copy may be rebuilt.</summary>
     public bool IsPackage { get; private set; }
+
+    /// <summary>Whether an assembly of this program comes from .NET or a package, and not from one of the user's projects.</summary>
+    public static bool IsLibrary(Assembly assembly) =>
+        Pipelines.PlanWriter.IsPlatform(assembly) || ProgramPackages.Value.Contains(assembly.GetName().Name!);
 
     /// <summary>The first assembly, then the others and all that they reference outside .NET's shared frameworks.</summary>
     public static List<LocalAssembly> WithReferences(IReadOnlyList<string> paths)

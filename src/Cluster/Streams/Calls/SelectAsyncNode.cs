@@ -9,6 +9,8 @@ internal sealed class SelectAsyncNode<T, TResult>(NodeParts parts) : CallNode<T,
 {
     public override string Title => $"SelectAsync of {TypeNames.Of(typeof(T))}";
 
+    public override bool IsCall => true;
+
     public override CallLimits Limits { get; } = JsonSerializer.Deserialize<CallLimits>(parts.Settings!)!;
 
     public override IEnumerable<Type> Grains => MethodListing.Reached(Parts.Functions[0].Method, IsBesideFunction)

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
@@ -320,11 +321,24 @@ internal sealed class StreamMember(
 
     /// <summary>
     /// Acquires the lock fairly. Without the turnstile, the read loop would reacquire it before a waiting thread wakes up.
+    /// The user's functions run under this lock, so it also sets their culture.
     /// </summary>
-    private Lock.Scope Enter()
+    private Entered Enter()
     {
         lock (_turnstile)
-            return _gate.EnterScope();
+            return new(_gate.EnterScope());
+    }
+
+    private ref struct Entered(Lock.Scope scope)
+    {
+        private readonly InvariantScope _culture = new();
+        private Lock.Scope _scope = scope;
+
+        public void Dispose()
+        {
+            _culture.Dispose();
+            _scope.Dispose();
+        }
     }
 
     private PartInput PartOf(AssignedPart part) => _inputs[part.Source].PartOf(part, code);

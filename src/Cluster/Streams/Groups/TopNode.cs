@@ -39,6 +39,8 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
         ? []
         : [new(StoredType.Ranked, typeof(TValue)), new(StoredType.Key, typeof(TKey)) { FollowsEquals = true }];
 
+    public override IEnumerable<Type> SortedTypes => [typeof(TValue)];
+
     private IEnumerable<Delegate> KeySelectors => Parts.Functions.Take(Settings.HasPartitions ? 2 : 1);
 
     public static EventStream<TResult> Of(Node<T> rows, int count, Func<T, TValue> by, Func<T, TKey>? per, Delegate? resultSelector)

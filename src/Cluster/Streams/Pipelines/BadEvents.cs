@@ -51,8 +51,8 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 }
 
 /// <summary>Thrown when a bad event blocks the stream.</summary>
-internal sealed class HeldException(DeadLetter letter, bool needsSkip = false)
-    : Exception(BadEvents.Describe(letter) + (needsSkip ? SkipRemedy : Remedies))
+internal sealed class HeldException(DeadLetter letter, bool needsSkip = false, string details = "")
+    : Exception(BadEvents.Describe(letter) + (needsSkip ? SkipRemedy : Remedies) + details)
 {
     private const string SkipRemedy = " (Skip the event with 'cluster streams skip'.)";
     private const string Remedies = " (Correct the cause, skip the event with 'cluster streams skip', or give the stream WithDeadLetters.)";

@@ -72,12 +72,16 @@ internal sealed class StreamCode
 
     /// <summary>Serializes a pipeline, and lists the assemblies that contain its functions.</summary>
     /// <exception cref="ArgumentException">A captured value or an event cannot be serialized, or changes would be lost.</exception>
-    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies)
+    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies) =>
+        Write(outputs, out assemblies, out _);
+
+    /// <inheritdoc cref="Write(IEnumerable{Node}, out IReadOnlyList{Assembly})"/>
+    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies, out string? warning)
     {
         var root = ILiveRowsNode.ShareSources(new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], [])));
         var writer = new PlanWriter(StreamNames.All);
         var plan = writer.Write(root);
-        assemblies = writer.Assemblies;
+        (assemblies, warning) = (writer.Assemblies, writer.Warning);
         try
         {
             // The silos connect the operators in the same way, and need the same codecs.
@@ -89,7 +93,7 @@ internal sealed class StreamCode
         catch (CannotTravelException e)
         {
             throw new ArgumentException(
-                $"The type {TypeNames.Of(e.Type)}, which the stream works with, cannot be sent between silos: {e.Reason}", e);
+                $"{TypeNames.AsSubject(e.Type)}, which the stream works with, cannot be sent between silos: {e.Reason}", e);
         }
 
         return plan;

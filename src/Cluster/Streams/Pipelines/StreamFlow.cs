@@ -253,7 +253,7 @@ internal sealed class StreamFlow : Flow
     {
         var letter = LetterOf(item, error.Message);
         if (!Policy.Allows(letter))
-            throw new HeldException(letter);
+            throw new HeldException(letter, details: Failures.DetailsOf(error));
 
         // A retracted item was already set aside when it was added.
         if (Sign > 0 || (Sign == 0 && _setAsideInRebuild?.Contains(letter) != true))

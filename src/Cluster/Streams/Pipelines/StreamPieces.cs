@@ -48,7 +48,8 @@ internal static class StreamPieces
 
     /// <summary>Whether an operator is a group that asks for no aggregate but <c>Min</c> and <c>Max</c>.</summary>
     public static bool HasOnlyExtremes(Node node) => OperatorOf(node) == "group" && !AggregatesOf(node.Parts.Functions[1].Method)
-        .Any(aggregate => aggregate.Split(' ')[0] is nameof(Group<,>.Count) or nameof(Group<,>.Sum) or nameof(Group<,>.Average));
+        .Any(aggregate => aggregate.Split(' ')[0]
+            is nameof(Group<,>.Count) or nameof(Group<,>.CountDistinct) or nameof(Group<,>.Sum) or nameof(Group<,>.Average));
 
     private static StreamPiece Source(Node node, int slot) => new(
         PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot,
@@ -126,7 +127,7 @@ internal static class StreamPieces
         var extremes = (OperatorOf(node) is "group" or "windowGroup" ? GroupCalls.Reached(node.Parts.Functions[1].Method) : [])
             .SelectMany(MethodCode.Resolved).Select(step => step.Operand).OfType<MethodInfo>()
             .Where(called => called.IsGenericMethod && GroupCalls.IsGroup(called.DeclaringType))
-            .Select((called, index) => new StoredType($"{StoredType.Ranked} {index + 1} ({called.Name})", called.ReturnType));
+            .Select((called, index) => new StoredType($"{StoredType.Ranked} {index + 1} ({called.Name})", called.GetGenericArguments()[0]));
         var late = node.Parts.Inputs.Where(input => code.LatenessTaskOf(input) == task && code.KeepsLate(input))
             .Select(input => new StoredType(StoredType.Late, TypesOf(input)[0]) { Name = FormOf(TypesOf(input)[0]) });
         return extremes.Concat(late).Concat((node as ITopNode)?.Types ?? []);

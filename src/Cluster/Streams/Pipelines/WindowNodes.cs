@@ -114,6 +114,8 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
 
     public override bool IsExtended => _any.IsExtended;
 
+    public override Type KeyType => typeof(TKey);
+
     public override void Feed(Flow flow, MapOutput output) => Within((StreamFlow)flow).Feed(flow, output);
 
     public override Draining Drain(Flow flow, Receiver<TResult> next) => Within((StreamFlow)flow).Drain(flow, next);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Cluster.Shapes;
@@ -114,6 +115,9 @@ internal sealed class CodecSet(bool forKeys)
         if (type == typeof(Guid))
             return new GuidCodec();
 
+        if (type == typeof(CultureInfo))
+            return new ConvertedCodec<CultureInfo?, string?>(Get<string?>(), NameOf, name => name is null ? null : new(name, false));
+
         if (type.IsEnum)
             return Make(nameof(OfEnum), type, type.GetEnumUnderlyingType());
 
@@ -131,6 +135,12 @@ internal sealed class CodecSet(bool forKeys)
 
         return Collection(type) ?? RecordCodecs.Create(this, type, forKeys);
     }
+
+    private static string? NameOf(CultureInfo? culture) =>
+        culture is null || Cultures.Describe(culture) == Cultures.Describe(CultureInfo.GetCultureInfo(culture.Name))
+            ? culture?.Name
+            : throw new CannotTravelException(
+                typeof(CultureInfo), "its formats were edited, and only its name can be sent. Use CultureInfo.GetCultureInfo(name).");
 
     private static bool IsCustomEquals(MethodInfo method) => method is { Name: nameof(Equals), IsStatic: false, DeclaringType: { } type }
         && type.Assembly != typeof(object).Assembly
@@ -187,18 +197,18 @@ internal sealed class CodecSet(bool forKeys)
     private SequenceCodec<List<T>, T> OfList<T>() => new(Get<T>(), items => [.. items]);
 
     private SequenceCodec<TSequence, T> OfSequence<TSequence, T>()
-        where TSequence : class, IEnumerable<T> => new(Get<T>(), items => (TSequence)(object)items);
+        where TSequence : class, IEnumerable<T> => new(
+            Get<T>(), items => (TSequence)(object)items,
+            typeof(TSequence).IsAssignableFrom(typeof(HashSet<T>)) ? OfSet<TSequence, T>() : null);
 
     private LookupCodec<TSet, T, T> OfSet<TSet, T>()
         where TSet : class, IEnumerable<T> =>
-            new(Get<T>(), set => (set as HashSet<T>)?.Comparer, (items, comparer) => (TSet)(object)new HashSet<T>(items, comparer));
+            new(Get<T>(), (items, comparer) => (TSet)(object)new HashSet<T>(items, comparer));
 
     private LookupCodec<TDictionary, KeyValuePair<TKey, TValue>, TKey> OfDictionary<TDictionary, TKey, TValue>()
         where TDictionary : class, IEnumerable<KeyValuePair<TKey, TValue>>
         where TKey : notnull => new(
-            Get<KeyValuePair<TKey, TValue>>(),
-            dictionary => (dictionary as Dictionary<TKey, TValue>)?.Comparer,
-            (items, comparer) => (TDictionary)(object)new Dictionary<TKey, TValue>(items, comparer));
+            Get<KeyValuePair<TKey, TValue>>(), (items, comparer) => (TDictionary)(object)new Dictionary<TKey, TValue>(items, comparer));
 
     /// <summary>Bits that sort as the numbers do, NaN first. In keys 0 and -0 are the same, as they are equal.</summary>
     private ulong Sortable(double value)

@@ -1,9 +1,16 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Data.Pipelines;
 
 /// <summary>Encodes arrays and lists, and decodes them as the declared type.</summary>
-internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSequence> make) : Codec<TSequence?>
+/// <remarks>If the type can hold a set, one with a comparer goes to <c>sets</c>, because <c>Contains</c> uses that comparer.</remarks>
+internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSequence> make, Codec<TSequence?>? sets = null)
+    : Codec<TSequence?>
     where TSequence : class, IEnumerable<T>
 {
+    private const int SetFollows = int.MaxValue;
+
     public override void Write(RowWriter to, TSequence? value)
     {
         if (value is null)
@@ -13,6 +20,14 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
         }
 
         CannotTravelException.ThrowIfDerived(value);
+        if (sets is not null && value is not IList<T> && Lookups.ComparerOf(value) is IEqualityComparer<T> comparer
+            && !Lookups.IsDefault<T>(comparer))
+        {
+            to.WriteCount(SetFollows);
+            sets.Write(to, value);
+            return;
+        }
+
         var all = value as IReadOnlyCollection<T> ?? value.ToArray();
         to.WriteCount(all.Count + 1);
         if (items is IntegerCodec<byte> && value is byte[] bytes)
@@ -31,6 +46,9 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
         if (count == 0)
             return null;
 
+        if (count == SetFollows)
+            return sets!.Read(from);
+
         if (items is IntegerCodec<byte>)
             return make((T[])(object)from.Read(count - 1).ToArray());
 
@@ -43,9 +61,8 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
 }
 
 /// <summary>Encodes sets and dictionaries with their comparer, so that lookups behave as in the original.</summary>
-internal sealed class LookupCodec<TLookup, T, TKey>(
-    Codec<T> items, Func<TLookup, IEqualityComparer<TKey>?> comparerOf, Func<List<T>, IEqualityComparer<TKey>?, TLookup> make)
-        : Codec<TLookup?>
+internal sealed class LookupCodec<TLookup, T, TKey>(Codec<T> items, Func<List<T>, IEqualityComparer<TKey>?, TLookup> make)
+    : Codec<TLookup?>
     where TLookup : class, IEnumerable<T>
 {
     private static readonly (byte Code, StringComparer Comparer)[] Comparers =
@@ -65,7 +82,7 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
         CannotTravelException.ThrowIfDerived(value);
         var all = value.ToList();
         to.WriteCount(all.Count + 1);
-        to.Write(CodeOf(comparerOf(value)));
+        to.Write(CodeOf(Lookups.ComparerOf(value)));
         foreach (var item in all)
             items.Write(to, item);
     }
@@ -84,9 +101,9 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
         return make(all, code == 0 ? null : (IEqualityComparer<TKey>)Comparers.Single(known => known.Code == code).Comparer);
     }
 
-    private static byte CodeOf(IEqualityComparer<TKey>? comparer)
+    private static byte CodeOf(object? comparer)
     {
-        if (comparer is null || comparer.Equals(EqualityComparer<TKey>.Default))
+        if (comparer is null || Lookups.IsDefault<TKey>(comparer))
             return 0;
 
         var known = Comparers.FirstOrDefault(known => known.Comparer.Equals(comparer));
@@ -94,5 +111,29 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
             ? known.Code
             : throw new CannotTravelException(
                 typeof(TLookup), $"its comparer {comparer.GetType().Name} cannot be sent. Use none, or one of StringComparer's.");
+    }
+}
+
+/// <summary>Finds the comparers of .NET's sets and dictionaries, which share no interface for them.</summary>
+internal static class Lookups
+{
+    private static readonly ConditionalWeakTable<Type, Func<object, object?>> Getters = [];
+
+    public static object? ComparerOf(object collection) => Getters.GetValue(collection.GetType(), GetterOf)(collection);
+
+    public static bool IsDefault<T>(object comparer) =>
+        comparer.Equals(EqualityComparer<T>.Default) || comparer.Equals(Comparer<T>.Default);
+
+    private static Func<object, object?> GetterOf(Type type)
+    {
+        if (type.GetProperties().FirstOrDefault(property => property.Name is "Comparer" or "KeyComparer") is { } comparer)
+            return comparer.GetValue;
+
+        // A view looks items up in the collection that it wraps.
+        var wrapped = type.Name is "ReadOnlyDictionary`2" or "ReadOnlySet`1" or "KeyCollection"
+            ? type.GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+                .FirstOrDefault(field => field.FieldType.IsAssignableTo(typeof(System.Collections.IEnumerable)))
+            : null;
+        return view => wrapped?.GetValue(view) is { } inner ? ComparerOf(inner) : null;
     }
 }

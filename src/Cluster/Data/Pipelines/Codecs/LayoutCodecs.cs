@@ -61,7 +61,7 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
             var stored = layout.Parts[index];
             var member = shape.Members.First(member => member.Name == stored.Name && !variables.ContainsKey(member));
             var inner = Expression.Constant(Get(RecordShape.TypeOf(member), index));
-            var write = Expression.Call(inner, nameof(Codec<>.Write), null, to, Expression.MakeMemberAccess(value, member));
+            var write = Expression.Call(inner, nameof(Codec<>.Write), null, to, shape.StateOf(value, member));
             var writing = Expression.Lambda<Action<RowWriter, T>>(write, to, value).Compile();
             codec.Members.Add((writing, stored.IsAdded ? stored.Default : null));
             Expression source = !stored.IsAdded ? from : Expression.Condition(
@@ -72,7 +72,7 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
             reads.Add(Expression.Assign(variables[member], Expression.Call(inner, nameof(Codec<>.Read), null, source)));
         }
 
-        reads.Add(shape.Making(from, (member, _) => variables[member]).Body);
+        reads.Add(shape.Restoring(from, (member, _) => variables[member]).Body);
         codec.Reading = Expression.Lambda<Func<RowReader, int, T>>(Expression.Block(variables.Values, reads), from, mark).Compile();
         return codec;
     }

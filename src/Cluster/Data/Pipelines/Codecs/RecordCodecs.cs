@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using System.Reflection;
 
 namespace Cluster.Data.Pipelines;
 
@@ -21,17 +20,17 @@ internal static class RecordCodecs
         var from = Expression.Parameter(typeof(RowReader));
         return Activator.CreateInstance(
             typeof(RecordCodec<>).MakeGenericType(type),
-            Writing(codecs, type, shape.Members),
-            shape.Making(
+            Writing(codecs, type, shape),
+            shape.Restoring(
                 from, (member, _) => Expression.Call(Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Read), null, from)))!;
     }
 
-    private static LambdaExpression Writing(CodecSet codecs, Type type, IReadOnlyList<MemberInfo> members)
+    private static LambdaExpression Writing(CodecSet codecs, Type type, RecordShape shape)
     {
         var to = Expression.Parameter(typeof(RowWriter));
         var value = Expression.Parameter(type);
-        var writes = members.Select(member => (Expression)Expression.Call(
-            Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Write), null, to, Expression.MakeMemberAccess(value, member)));
+        var writes = shape.Members.Select(member => (Expression)Expression.Call(
+            Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Write), null, to, shape.StateOf(value, member)));
         return Expression.Lambda(
             typeof(Action<,>).MakeGenericType(typeof(RowWriter), type),
             Expression.Block(typeof(void), [.. writes, Expression.Empty()]),

@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 
 namespace Cluster.Data.Pipelines;
@@ -11,6 +12,7 @@ namespace Cluster.Data.Pipelines;
 internal sealed class RecordShape
 {
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+    private readonly Dictionary<MemberInfo, FieldInfo> _fields = [];
     private readonly Type _type;
     private readonly ConstructorInfo? _constructor;
     private readonly List<MemberInfo> _arguments;
@@ -46,8 +48,40 @@ internal sealed class RecordShape
             source);
     }
 
+    /// <summary>
+    /// Like <see cref="Making"/>, but for a value that was constructed before. It sets the fields directly, because a constructor or a
+    /// setter may convert its argument.
+    /// </summary>
+    public LambdaExpression Restoring(ParameterExpression source, Func<MemberInfo, int, Expression> read)
+    {
+        if (PlanWriter.IsPlatform(_type.Assembly))
+            return Making(source, read);
+
+        // Expression trees cannot assign read-only fields.
+        var restore = new DynamicMethod(_type.Name, _type, [_type, .. Members.Select(TypeOf)], restrictedSkipVisibility: true);
+        var code = restore.GetILGenerator();
+        foreach (var (index, member) in Members.Index())
+        {
+            code.Emit(_type.IsValueType ? OpCodes.Ldarga : OpCodes.Ldarg, (short)0);
+            code.Emit(OpCodes.Ldarg, (short)(index + 1));
+            code.Emit(OpCodes.Stfld, _fields[member]);
+        }
+
+        code.Emit(OpCodes.Ldarg_0);
+        code.Emit(OpCodes.Ret);
+        Expression blank = _type.IsValueType ? Expression.Default(_type) : Expression.Convert(
+            Expression.Call(typeof(RuntimeHelpers), nameof(RuntimeHelpers.GetUninitializedObject), null, Expression.Constant(_type)),
+            _type);
+        return Expression.Lambda(
+            typeof(Func<,>).MakeGenericType(source.Type, _type), Expression.Call(restore, Members.Select(read).Prepend(blank)), source);
+    }
+
+    /// <summary>Reads a member as <see cref="Restoring"/> sets it.</summary>
+    public Expression StateOf(Expression value, MemberInfo member) =>
+        Expression.MakeMemberAccess(value, PlanWriter.IsPlatform(_type.Assembly) ? member : _fields[member]);
+
     /// <summary>The properties and public fields that hold all of an object's state.</summary>
-    private static List<MemberInfo> MembersOf(Type type)
+    private List<MemberInfo> MembersOf(Type type)
     {
         if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>))
             return [type.GetProperty("Key")!, type.GetProperty("Value")!];
@@ -62,6 +96,7 @@ internal sealed class RecordShape
                     type,
                     $"only values can be sent: primitives, text, dates, Guid, enums, records, and arrays, lists, sets and dictionaries of "
                         + $"these. It has a field {field.Name} of its own."));
+                _fields[member] = field;
             }
         }
 

@@ -66,7 +66,22 @@ internal sealed class RowReader
         }
     }
 
-    public string ReadText(int bytes) => Encoding.UTF8.GetString(Take(bytes));
+    /// <summary>Decodes the bytes of <see cref="RowWriter.WriteExactText"/>.</summary>
+    public static string TextOf(ReadOnlySpan<byte> bytes)
+    {
+        var (text, done) = ((StringBuilder?)null, 0);
+        for (var at = bytes.IndexOf((byte)0xED); at >= 0 && at < bytes.Length - 2; at++)
+        {
+            if (bytes[at..] is [0xED, >= 0xA0 and < 0xC0 and var middle, >= 0x80 and < 0xC0 and var last, ..])
+            {
+                (text ??= new()).Append(Encoding.UTF8.GetString(bytes[done..at]))
+                    .Append((char)(0xD000 | ((middle & 63) << 6) | (last & 63)));
+                done = at + 3;
+            }
+        }
+
+        return text?.ToString() + Encoding.UTF8.GetString(bytes[done..]);
+    }
 
     /// <summary>Returns the bytes before the next delimiter, and skips the delimiter.</summary>
     public ReadOnlySpan<byte> ReadUntil(byte value)

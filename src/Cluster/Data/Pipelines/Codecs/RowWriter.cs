@@ -1,7 +1,9 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Cluster.Data.Pipelines;
 
@@ -120,6 +122,26 @@ internal sealed class RowWriter
 
         Reserve(Encoding.UTF8.GetMaxByteCount(text.Length));
         Length += Encoding.UTF8.GetBytes(text, _buffer.AsSpan(Length));
+    }
+
+    /// <summary>Like <see cref="WriteText"/>, but half a surrogate pair is encoded as if it were a character, and not as U+FFFD.</summary>
+    public void WriteExactText(string text)
+    {
+        var start = Length;
+        WriteText(text);
+        if (Length - start == text.Length || !text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF'))
+            return;
+
+        // U+FFFD takes three bytes as well, so each half overwrites its replacement.
+        var rest = text.AsSpan();
+        var to = _buffer.AsSpan(start, Length - start);
+        while (Utf8.FromUtf16(rest, to, out var read, out var written, replaceInvalidSequences: false) == OperationStatus.InvalidData)
+        {
+            ReadOnlySpan<byte> half = [0xED, (byte)(0x80 | ((rest[read] >> 6) & 63)), (byte)(0x80 | (rest[read] & 63))];
+            half.CopyTo(to[written..]);
+            rest = rest[(read + 1)..];
+            to = to[(written + 3)..];
+        }
     }
 
     /// <summary>Complements the bytes from an offset to the end, which reverses their sort order.</summary>

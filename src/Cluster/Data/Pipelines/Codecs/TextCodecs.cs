@@ -14,7 +14,7 @@ internal sealed class TextCodec : Codec<string?>
         }
 
         _text.Length = 0;
-        _text.WriteText(value);
+        _text.WriteExactText(value);
         to.WriteCount(_text.Length + 1);
         to.Write(_text.Written);
     }
@@ -22,7 +22,7 @@ internal sealed class TextCodec : Codec<string?>
     public override string? Read(RowReader from)
     {
         var length = from.ReadCount();
-        return length == 0 ? null : from.ReadText(length - 1);
+        return length == 0 ? null : RowReader.TextOf(from.Read(length - 1));
     }
 }
 
@@ -40,7 +40,7 @@ internal sealed class TextKeyCodec : Codec<string?>
             return;
 
         _text.Length = 0;
-        _text.WriteText(value);
+        _text.WriteExactText(value);
         to.WriteEnded(_text.Written);
     }
 
@@ -54,7 +54,7 @@ internal sealed class TextKeyCodec : Codec<string?>
         {
             _text.Write(from.ReadUntil(0));
             if (from.ReadByte() == 0)
-                return System.Text.Encoding.UTF8.GetString(_text.Written);
+                return RowReader.TextOf(_text.Written);
 
             _text.Write((byte)0);
         }
@@ -71,12 +71,12 @@ internal sealed class WholeTextCodec : Codec<string?>
         if (value is null)
             to.Write(Null);
         else
-            to.WriteText(value);
+            to.WriteExactText(value);
     }
 
     public override string? Read(RowReader from)
     {
         var text = from.ReadRest();
-        return text is [Null] ? null : System.Text.Encoding.UTF8.GetString(text);
+        return text is [Null] ? null : RowReader.TextOf(text);
     }
 }

@@ -3,6 +3,8 @@ namespace Cluster.Data.Pipelines;
 /// <summary>Formats type names in C# syntax.</summary>
 internal static class TypeNames
 {
+    private const string Anonymous = "an anonymous type";
+
     private static readonly Dictionary<Type, string> Keywords = new()
     {
         [typeof(bool)] = "bool",
@@ -22,6 +24,9 @@ internal static class TypeNames
         [typeof(object)] = "object",
     };
 
+    /// <summary>A type at the beginning of a sentence.</summary>
+    public static string AsSubject(Type type) => Of(type) is var name && name == Anonymous ? "An anonymous type" : $"The type {name}";
+
     public static string Of(Type type)
     {
         if (Keywords.TryGetValue(type, out var keyword))
@@ -34,7 +39,7 @@ internal static class TypeNames
             return $"{Of(type.GetElementType()!)}[]";
 
         if (type.Name.Contains("AnonymousType", StringComparison.Ordinal))
-            return "an anonymous type";
+            return Anonymous;
 
         return type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(Of))}>" : type.Name;
     }

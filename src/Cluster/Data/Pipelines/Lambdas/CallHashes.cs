@@ -61,9 +61,9 @@ internal sealed class CallHashes
         return Mix(OfText(aggregate), selector is null ? 0 : OfFunction(selector));
     }
 
-    private static ulong Mix(ulong hash, ulong value) => Math.BigMul((hash * 31) + value + 1, 0x9E3779B97F4A7C15, out var low) ^ low;
+    public static ulong Mix(ulong hash, ulong value) => Math.BigMul((hash * 31) + value + 1, 0x9E3779B97F4A7C15, out var low) ^ low;
 
-    private static ulong OfText(ReadOnlySpan<char> text)
+    public static ulong OfText(ReadOnlySpan<char> text)
     {
         var hash = 1UL;
         foreach (var letter in text)

@@ -20,13 +20,18 @@ internal static class GroupCalls
             throw Unordered(pick.Name);
     }
 
+    /// <summary>Whether the function needs whole items, which must then be sent.</summary>
+    public static bool Picks(Delegate selector) => CallsOf(selector).Any(IsPick);
+
     /// <summary>How many aggregates the function's code names. An average is a sum and a count.</summary>
     public static int Count(Delegate selector) => CallsOf(selector).Where(called => IsGroup(called.DeclaringType) && !called.IsSpecialName)
         .Sum(called => called.Name == nameof(Group<,>.Average) ? 2 : 1);
 
     public static NotSupportedException Unordered(string pick) => new(
         $"{pick} is not supported in a stream, because the events of a group have no fixed order. "
-        + "Use Min or Max of a tuple, such as g.Max(e => (e.Time, e.Value)).");
+        + (pick == nameof(PickKind.Aggregate)
+            ? "Keep the value as the state of a key, with KeyBy and Process."
+            : "Use Min or Max of a tuple, such as g.Max(e => (e.Time, e.Value))."));
 
     /// <summary>The function, the lambdas in it, and the user's methods that it passes its group to.</summary>
     public static IReadOnlyList<MethodBase> Reached(MethodBase selector) =>

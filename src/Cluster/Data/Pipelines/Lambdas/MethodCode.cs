@@ -39,7 +39,7 @@ internal static class MethodCode
             if (AsyncBodyOf(at) is { } body)
                 next.Push(body);
 
-            foreach (var (code, token) in instructions)
+            foreach (var (code, token, _) in instructions)
             {
                 if (code.OperandType == OperandType.InlineField)
                 {
@@ -74,7 +74,7 @@ internal static class MethodCode
         if (function.Method == method)
             return true;
 
-        return Instructions(function.Method) is [var (load, _), var (call, token), var (end, _)]
+        return Instructions(function.Method) is [var (load, _, _), var (call, token, _), var (end, _, _)]
             && load == (function.Method.IsStatic ? OpCodes.Ldarg_0 : OpCodes.Ldarg_1) && call == OpCodes.Call && end == OpCodes.Ret
             && function.Method.Module.ResolveMethod((int)token, TypeArguments(function.Method), MethodArguments(function.Method)) == method;
     }
@@ -98,12 +98,30 @@ internal static class MethodCode
             _ => (object?)step.Operand,
         }));
 
-    private static List<(OpCode Code, long Operand)>? Instructions(MethodBase method)
+    /// <summary>The offset after each instruction, from which its branch is counted.</summary>
+    public static int[] EndsOfInstructions(MethodBase method) => [.. (Instructions(method) ?? []).Select(step => step.End)];
+
+    /// <summary>How many values an instruction takes from the evaluation stack, and how many it leaves there.</summary>
+    public static (int Pops, int Pushes) EffectOf(OpCode code, object? operand)
+    {
+        if (code.StackBehaviourPop != StackBehaviour.Varpop || operand is not MethodBase called)
+            return (Count(code.StackBehaviourPop), Count(code.StackBehaviourPush));
+
+        var creates = code == OpCodes.Newobj;
+        var returns = called is MethodInfo method && method.ReturnType != typeof(void);
+        return (called.GetParameters().Length + (called.IsStatic || creates ? 0 : 1), creates || returns ? 1 : 0);
+
+        // The names list the values, as in Popref_popi.
+        static int Count(StackBehaviour values) =>
+            values is StackBehaviour.Pop0 or StackBehaviour.Push0 or StackBehaviour.Varpop ? 0 : values.ToString().Split('_').Length;
+    }
+
+    private static List<(OpCode Code, long Operand, int End)>? Instructions(MethodBase method)
     {
         if (method.GetMethodBody()?.GetILAsByteArray() is not { } code)
             return null;
 
-        var instructions = new List<(OpCode, long)>();
+        var instructions = new List<(OpCode, long, int)>();
         for (var at = 0; at < code.Length;)
         {
             // Two-byte opcodes begin with FE.
@@ -111,7 +129,7 @@ internal static class MethodCode
             value = value == 0xFE ? (short)((0xFE << 8) | code[at++]) : value;
             var opCode = OpCodesByValue[value];
             var length = OperandLength(opCode, code.AsSpan(at));
-            instructions.Add((opCode, length <= sizeof(long) ? (long)new BigInteger(code.AsSpan(at, length)) : 0));
+            instructions.Add((opCode, length <= sizeof(long) ? (long)new BigInteger(code.AsSpan(at, length)) : 0, at + length));
             at += length;
         }
 

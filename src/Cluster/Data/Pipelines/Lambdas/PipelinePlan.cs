@@ -15,6 +15,10 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EscapeFormulas { get; init; }
 
+    /// <summary>The static fields that the functions use, or null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<PlanStatic>? Statics { get; init; }
+
     /// <summary>The setting of a job that holds its pipeline.</summary>
     public const string Setting = "cluster.pipeline";
 
@@ -45,9 +49,10 @@ internal sealed record PlanNode(
     /// <summary>The name that identifies a stream operator's state across builds, or null.</summary>
     public string? StateName { get; init; }
 
-    /// <summary>The operator without <see cref="PlanNames.Extended"/>.</summary>
+    /// <summary>The operator without <see cref="PlanNames.Extended"/> and <see cref="PlanNames.OfVersion5"/>.</summary>
     [JsonIgnore]
-    public string Name => Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal);
+    public string Name =>
+        Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal).Replace(PlanNames.OfVersion5, "", StringComparison.Ordinal);
 
     /// <summary>Whether this node or one below it is an operator of this name.</summary>
     public bool Uses(string name) => Name == name || Inputs.Any(input => input.Uses(name));
@@ -66,6 +71,15 @@ internal sealed record PlanFunction(
 
 /// <summary>The object that the compiler made for captured variables.</summary>
 internal sealed record PlanClosure(PlanType Type, IReadOnlyList<PlanVariable> Variables);
+
+/// <summary>A static field as the program has it. See <see cref="StaticFields"/>.</summary>
+/// <param name="Declaring">Its type.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Hash">A hash of its value.</param>
+/// <param name="Value">The value, or null if it cannot be sent.</param>
+/// <param name="Getter">The token of the method that fills the field on first use, or null.</param>
+/// <param name="Packages">The assemblies whose private fields the hash leaves out.</param>
+internal sealed record PlanStatic(PlanType Declaring, string Name, ulong Hash, byte[]? Value, int? Getter, string[] Packages);
 
 /// <summary>A captured variable with its value, or an outer block's variables.</summary>
 internal sealed record PlanVariable(string Name, byte[]? Value, PlanClosure? Closure);

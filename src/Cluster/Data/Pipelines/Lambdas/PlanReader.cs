@@ -1,12 +1,13 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
 using System.Text.Json;
 
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
 /// Builds a pipeline from its plan. A plan can reference only the types and functions of the given assemblies, and the types that
-/// <see cref="PlanNames"/> lists.
+/// <see cref="PlanNames"/> lists. Other types of .NET may only pass between its functions, so a plan cannot make a reader create them.
 /// </summary>
 /// <param name="assemblies">The user's assemblies, in the order of the plan.</param>
 /// <param name="names">The allowed operators and types.</param>
@@ -31,20 +32,25 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
     private Node Make(PlanNode node)
     {
         var definition = _names.Operators[node.Name];
-        var type = node.Types.Count == 0 ? definition : definition.MakeGenericType([.. node.Types.Select(ReadType)]);
+        Type[] types = [.. node.Types.Select(argument => ReadType(argument, isLocal: node.Inputs.Count > 0))];
+        var type = types.Length == 0 ? definition : definition.MakeGenericType(types);
         var parts = new NodeParts([.. node.Inputs.Select(Read)], [.. node.Functions.Select(ReadFunction)], node.Settings);
         return (Node)Activator.CreateInstance(type, parts with { IgnoresKinds = node.IgnoresKinds, StateName = node.StateName })!;
     }
 
-    private Type ReadType(PlanType type)
-    {
-        if (type.Name == "[]")
-            return ReadType(type.Arguments![0]).MakeArrayType();
+    private Type ReadType(PlanType type) => ReadType(type, isLocal: false);
 
-        var definition = type.Assembly is { } assembly
-            ? assemblies[assembly].ManifestModule.ResolveType(type.Number)
-            : _names.Types[type.Name!];
-        return type.Arguments is { Count: > 0 } arguments ? definition.MakeGenericType([.. arguments.Select(ReadType)]) : definition;
+    /// <summary>Reads a type. If its values stay on the silo, it may be any type of .NET.</summary>
+    public Type ReadType(PlanType type, bool isLocal)
+    {
+        Type[] arguments = [.. type.Arguments?.Select(argument => ReadType(argument, isLocal)) ?? []];
+        if (type.Name == "[]")
+            return type.Number > 1 ? arguments[0].MakeArrayType(type.Number) : arguments[0].MakeArrayType();
+
+        var definition = type.Assembly is { } assembly ? assemblies[assembly].ManifestModule.ResolveType(type.Number)
+            : !isLocal || _names.Types.ContainsKey(type.Name!) ? _names.Types[type.Name!]
+            : Type.GetType(type.Name!, AssemblyLoadContext.GetLoadContext(assemblies[0])!.LoadFromAssemblyName, null, throwOnError: true)!;
+        return arguments.Length > 0 ? definition.MakeGenericType(arguments) : definition;
     }
 
     public Delegate ReadFunction(PlanFunction function)
@@ -55,7 +61,8 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
         if (function.Arguments is { } arguments)
             method = method.MakeGenericMethod([.. arguments.Select(ReadType)]);
 
-        return Delegate.CreateDelegate(ReadType(function.Type), function.Closure is { } closure ? ReadClosure(closure) : null, method);
+        var type = ReadType(function.Type, isLocal: true);
+        return Delegate.CreateDelegate(type, function.Closure is { } closure ? ReadClosure(closure) : null, method);
     }
 
     private object ReadClosure(PlanClosure closure)

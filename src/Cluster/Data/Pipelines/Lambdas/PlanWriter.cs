@@ -10,6 +10,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
     private readonly PlanNames _names = names ?? PlanNames.Datasets;
     private readonly CodecSet _rows = new(forKeys: false);
     private readonly List<Assembly> _assemblies = [];
+    private readonly FunctionChecks _checks = new();
 
     /// <summary>The user's assemblies that the plan needs, that of its first function first.</summary>
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
@@ -20,14 +21,30 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>Whether a key of the written plan contains a time.</summary>
     public bool HasTimeKeys { get; private set; }
 
-    /// <exception cref="ArgumentException">A function captures a value that cannot be sent.</exception>
+    /// <inheritdoc cref="FunctionChecks.Warning"/>
+    public string? Warning => _checks.Warning;
+
+    /// <exception cref="ArgumentException">A function changes a variable, or captures a value that cannot be sent.</exception>
     public PipelinePlan Write(Node root) => PlanOf(WriteNode(root));
 
     /// <summary>Writes standalone functions as the functions of a plan's root.</summary>
-    public PipelinePlan WriteFunctions(params Delegate[] functions) => PlanOf(new("", [], [.. functions.Select(WriteFunction)], null, []));
+    public PipelinePlan WriteFunctions(params Delegate[] functions)
+    {
+        var root = new PlanNode("", [], [.. functions.Select(WriteFunction)], null, []);
+        _checks.Add(functions, [], isCall: false);
+        return PlanOf(root);
+    }
 
-    private PipelinePlan PlanOf(PlanNode node) => new(
-        [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))], node);
+    private PipelinePlan PlanOf(PlanNode root)
+    {
+        var statics = _checks.Statics.Select(field => field.Value with { Declaring = WriteLocalType(field.Key.DeclaringType!) }).ToList();
+        return new(
+            [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))],
+            _checks.HasNewAggregates ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root)
+        {
+            Statics = statics.Count > 0 ? statics : null,
+        };
+    }
 
     private PlanNode WriteNode(Node node)
     {
@@ -36,9 +53,9 @@ internal sealed class PlanWriter(PlanNames? names = null)
         var hasTimeKeys = TimeKeys.AreIn(node.KeyType);
         var ignoresKinds = IgnoresKinds && hasTimeKeys;
         HasTimeKeys |= hasTimeKeys;
-        return new PlanNode(
+        var written = new PlanNode(
             _names.Operators.First(named => named.Value == definition).Key + (node.IsExtended || ignoresKinds ? PlanNames.Extended : ""),
-            [.. type.GetGenericArguments().Select(WriteType)],
+            [.. type.GetGenericArguments().Select(argument => WriteType(argument, isLocal: node.Parts.Inputs.Count > 0))],
             [.. node.Parts.Functions.Select(WriteFunction)],
             node.Parts.Settings,
             [.. node.Parts.Inputs.Select(WriteNode)])
@@ -46,23 +63,35 @@ internal sealed class PlanWriter(PlanNames? names = null)
             IgnoresKinds = ignoresKinds,
             StateName = node.Parts.StateName,
         };
+        _checks.Add(node.Parts.Functions, type.GetGenericArguments(), node.IsCall);
+        KeyRules.ThrowIfOwn(node.SortedTypes.Any() ? null : node.KeyType, isSorted: false);
+        node.SortedTypes.ToList().ForEach(key => KeyRules.ThrowIfOwn(key, isSorted: true));
+        return written;
     }
 
-    private PlanType WriteType(Type type)
+    private PlanType WriteType(Type type) => WriteType(type, isLocal: false);
+
+    /// <summary>Writes a type whose values stay on the silo. The dry run refuses it if they do not.</summary>
+    private PlanType WriteLocalType(Type type) => WriteType(type, isLocal: true);
+
+    private PlanType WriteType(Type type, bool isLocal)
     {
         if (type.IsArray)
-            return new PlanType("[]", null, 0, [WriteType(type.GetElementType()!)]);
+            return new PlanType("[]", null, type.IsSZArray ? 0 : type.GetArrayRank(), [WriteType(type.GetElementType()!, isLocal)]);
 
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
-        var arguments = type.IsGenericType ? type.GetGenericArguments().Select(WriteType).ToArray() : null;
+        var arguments = type.IsGenericType ? type.GetGenericArguments().Select(argument => WriteType(argument, isLocal)).ToArray() : null;
         if (definition.FullName is { } name && _names.Types.GetValueOrDefault(name) == definition)
             return new PlanType(name, null, 0, arguments);
 
-        return IsPlatform(type.Assembly)
-            ? throw new ArgumentException(
+        if (!IsPlatform(type.Assembly))
+            return new PlanType(null, IndexOf(type.Assembly), definition.MetadataToken, arguments);
+
+        return isLocal
+            ? new PlanType($"{definition.FullName}, {type.Assembly.GetName().Name}", null, 0, arguments)
+            : throw new ArgumentException(
                 $"The type {TypeNames.Of(type)} cannot be sent to the silos. "
-                + $"Use primitives, text, dates, Guid, enums, or records of your own.")
-            : new PlanType(null, IndexOf(type.Assembly), definition.MetadataToken, arguments);
+                + "Use primitives, text, dates, Guid, enums, or records of your own.");
     }
 
     public PlanFunction WriteFunction(Delegate function)
@@ -84,7 +113,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         // List the function's assembly before those of its types, because dependencies are resolved from the first assembly.
         var assembly = IndexOf(declaring.Assembly);
         return new PlanFunction(
-            WriteType(function.GetType()),
+            WriteLocalType(function.GetType()),
             assembly,
             method.MetadataToken,
             WriteType(declaring),

@@ -18,11 +18,18 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override Type KeyType => typeof(TKey);
 
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(
-        Input<T>(),
-        new Grouping(
-            flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? flow.Keys.Get<TKey>() : null,
-            (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+    public override void Feed(Flow flow, MapOutput output)
+    {
+        // Lets the dry run refuse items that cannot be sent.
+        if (flow.IsOrdered && GroupCalls.Picks(Parts.Functions[1]))
+            flow.Rows.Get<T>();
+
+        flow.Connect(
+            Input<T>(),
+            new Grouping(
+                flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? flow.Keys.Get<TKey>() : null,
+                (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+    }
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
     {

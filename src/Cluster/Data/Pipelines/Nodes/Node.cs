@@ -41,6 +41,12 @@ internal abstract class Node(NodeParts parts)
     /// <summary>The type of the keys that the operator compares, or null.</summary>
     public virtual Type? KeyType => null;
 
+    /// <summary>The types of the values that the operator sorts by.</summary>
+    public virtual IEnumerable<Type> SortedTypes => [];
+
+    /// <summary>Whether the operator's function is meant to have side effects.</summary>
+    public virtual bool IsCall => false;
+
     /// <summary>The same operator over other inputs.</summary>
     public Node With(IReadOnlyList<Node> inputs) => (Node)Activator.CreateInstance(GetType(), Parts with { Inputs = inputs })!;
 

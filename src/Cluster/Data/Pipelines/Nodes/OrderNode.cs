@@ -32,6 +32,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 
     public override Type KeyType => typeof(TKey);
 
+    public override IEnumerable<Type> SortedTypes => Parts.Functions.Select(selector => selector.Method.ReturnType);
+
     protected virtual Func<T, TKey> Selector => (Func<T, TKey>)Parts.Functions[0];
 
     public override Node<T> First(int count) =>
