@@ -11,7 +11,9 @@ namespace Cluster.Analyzers;
 internal static class Sending
 {
     private static readonly HashSet<string> Values =
-        ["System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid", "System.Globalization.CultureInfo"];
+    [
+        "System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid", "System.Globalization.CultureInfo",
+    ];
 
     private static readonly HashSet<string> Generics =
     [

@@ -83,6 +83,25 @@ public sealed class GraphQueryTests(GraphCluster cluster)
     }
 
     [LongFact]
+    public async Task Pregel_ThatReadsAStaticField_GetsTheProgramsValue()
+    {
+        await using var graph = await cluster.ReadAsync("from,to\na,b\nc,b");
+        using var program = new Data.UserProgram("""
+            public static class Sums
+            {
+                static long Start;
+                public static GraphQuery<long> Of(Graph graph)
+                {
+                    Start = 7;
+                    return graph.Pregel(_ => Start, edge => edge.FromValue, Combine.Sum, (_, sum) => sum, 1);
+                }
+            }
+            """);
+
+        Assert.Equal([KeyValuePair.Create("b", 14L)], await program.Call<GraphQuery<long>>("Sums", "Of", graph).TopAsync(1, Token));
+    }
+
+    [LongFact]
     public async Task Pregel_ThatThrowsOrOverflows_Fails()
     {
         await using var graph = await cluster.ReadAsync("from,to\na,b\nc,b");

@@ -7,7 +7,6 @@ public sealed class PipelineTestTests
 {
     private const int Seeds = 10;
     private static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
-    private static int _calls;
 
     [Fact]
     public void Run_WithWindows_YieldsThemInTheOrderOfTimeAndKeys() => Assert.Equal(
@@ -51,7 +50,7 @@ public sealed class PipelineTestTests
     {
         var failure = Assert.Throws<InvalidOperationException>(() =>
             PipelineTest.Run(
-                (EventStream<int> numbers) => numbers.Select(number => number + Interlocked.Increment(ref _calls)), [1, 2, 3], Seeds));
+                (EventStream<int> numbers) => numbers.Select(number => number + Guid.NewGuid().GetHashCode()), [1, 2, 3], Seeds));
 
         Assert.Contains("depends on more than its arguments", failure.Message, StringComparison.Ordinal);
     }

@@ -147,6 +147,7 @@ internal sealed class Columns
         }
 
         var others = type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            .Where(property => !PlanWriter.IsPlatform(property.Module.Assembly))
             .Where(property => property.GetMethod is { IsPublic: true } getter && getter.GetParameters() is [])
             .Where(property => !property.IsDefined(typeof(JsonIgnoreAttribute)) && Stored.All(member => member.Name != property.Name))
             .ToLookup(property => CsvLine.IsValue(property.PropertyType) && (hasDurations || !IsDuration(property.PropertyType)));

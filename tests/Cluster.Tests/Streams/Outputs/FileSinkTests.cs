@@ -139,6 +139,18 @@ public sealed class FileSinkTests : IDisposable
         Assert.Equal("Name,Parts\na,1\n", File.ReadAllText(Path));
     }
 
+    [Fact]
+    public async Task Publish_ToACsvFileWithoutAComputedColumn_KeepsItsColumns()
+    {
+        await new CsvFileSink<Share>(new CsvOutput<Share>(Path), Output).PublishAsync(1, [new("a", 1)]);
+
+        await new CsvFileSink<Split>(new CsvOutput<Split>(Path), Output).PublishAsync(2, [new("b", 2)]);
+        await new CsvFileSink<Split>(new CsvOutput<Split>(_folder.File("new.csv")), Output).PublishAsync(2, [new("b", 2)]);
+
+        Assert.Equal("Name,Parts\na,1\nb,2\n", File.ReadAllText(Path));
+        Assert.Equal("Name,Parts,Each\nb,2,50\n", File.ReadAllText(_folder.File("new.csv")));
+    }
+
     private static async Task<IEnumerable<int>> RefusedAsync<T>(IStreamSink<T> sink, T[] items) =>
         (await Assert.ThrowsAsync<BadResultsException>(() => sink.PublishAsync(1, items))).Refused.Keys.Order();
 
@@ -148,6 +160,11 @@ public sealed class FileSinkTests : IDisposable
     private CsvFileSink<Visits> Csv() => new(new CsvOutput<Visits>(Path), Output);
 
     private sealed record Visits(string Page, int Clicks);
+
+    private sealed record Split(string Name, int Parts)
+    {
+        public int Each => 100 / Parts;
+    }
 
     private sealed record Share(string Name, int Parts)
     {

@@ -1,0 +1,193 @@
+using System.Globalization;
+using Cluster.Data;
+using Cluster.Silo;
+using Cluster.Silo.Compute;
+using Cluster.Streams;
+using Microsoft.CodeAnalysis;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Tests.Data;
+
+/// <summary>A pipeline gives the result of LINQ to Objects, or says why not.</summary>
+[Collection(nameof(DataCluster))]
+public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private Dataset<string> Lines => field ??= cluster.Data.ReadText(_folder.Write("lines.txt", string.Join('\n', Constructs.Lines)));
+
+    public void Dispose() => _folder.Dispose();
+
+    [LongTheory]
+    [InlineData(1, OptimizationLevel.Debug)]
+    [InlineData(3, OptimizationLevel.Release)]
+    public async Task Construct_EqualsLinq_OrIsRefusedBeforeAnyTask(short silos, OptimizationLevel level)
+    {
+        await using var own = silos == 1 ? await cluster.StartAsync(silos) : null;
+        var data = own is null ? cluster.Data : new ClusterClient(own.Client).Data;
+        Array.ForEach([.. Constructs.Lines.Chunk(2).Index()], part => _folder.Write($"{part.Index}.txt", string.Join('\n', part.Item)));
+        var classes = Constructs.All.Select((construct, i) => $$"""
+            public static class Case{{i}}
+            {
+                {{construct.Members}}
+                public static async Task<string[]> Run(Dataset<string> lines, string[] array)
+                {
+                    {{construct.Setup}}
+                    var found = string.Join("|", await lines{{construct.Query}}.ToListAsync());
+                    return [string.Join("|", array{{construct.Query}}), found];
+                }
+            }
+            """);
+        using var program = new UserProgram(
+            string.Concat(classes) + "static class Linq { public static int CountDistinct<T, V>(this IEnumerable<T> g, Func<T, V> f) => "
+                + "g.Select(f).Distinct().Count(); }",
+            level);
+
+        await Assert.AllAsync(Constructs.All.Index(), async row =>
+        {
+            var running = program.Call<Task<string[]>>($"Case{row.Index}", "Run", data.ReadText(_folder.Path), Constructs.Lines);
+            if (row.Item.Refusal is null)
+            {
+                Assert.Equal((await running)[0], (await running)[1]);
+                return;
+            }
+
+            var error = await Assert.ThrowsAnyAsync<Exception>(() => running);
+            Assert.Contains(row.Item.Refusal, error.Message);
+            if (error is not ArgumentException)
+                Assert.All((await data.ListAsync(1, Token))[0].Stages, stage => Assert.Equal(0, stage.Total));
+        });
+    }
+
+    [LongFact]
+    public async Task Function_ThatThrows_NamesTheLineOfInput_ItsStackAndInnerExceptions()
+    {
+        using var program = new UserProgram("""
+            public static class Log
+            {
+                public static Task<long> Count(Dataset<string> lines) => lines.Select(line => Parse(line)).CountAsync();
+                static int Parse(string line) => line != "garbage" ? 1 : throw new FormatException("No number.", new Exception("Cause."));
+            }
+            """);
+        var lines = Enumerable.Range(1, 300_000).Select(n => n == 250_008 ? "garbage" : "1234");
+        var path = _folder.Write("access.log", string.Join('\n', lines));
+
+        var error = await Assert.ThrowsAsync<JobFailedException>(
+            () => program.Call<Task<long>>("Log", "Count", cluster.Data.ReadText(path)));
+
+        Assert.Contains($"FormatException: No number. (while it mapped line 250,008 of {path})", error.Message);
+        Assert.EndsWith("at Log.Parse in Program.cs:line 4\n   at Log.Count in Program.cs:line 3\n ---> Exception: Cause.", error.Message);
+    }
+
+    [LongFact]
+    public async Task Function_ThatThrowsForARecord_NamesItsPlace()
+    {
+        var (good, bad) = ("""{"Qty":1,"Price":1}""", """{"Qty":0,"Price":1}""");
+        var parquet = _folder.File("lines.parquet");
+        await Lines.Select(line => new Line(line == "3" ? 0 : 1, 1)).WriteParquetAsync(parquet, Token);
+
+        await FailsAsync(cluster.Data.ReadParquet<Line>(parquet), "row 3 of");
+        await FailsAsync(cluster.Data.ReadCsv<Line>(_folder.Write("a.csv", "Qty,Price\n1,1\n\n0,1\n1,1\n")), "line 4 of");
+        await FailsAsync(cluster.Data.ReadJson<Line>(_folder.Write("a.jsonl", $"{good}\n{bad}")), "line 2 of");
+        await FailsAsync(cluster.Data.ReadJson<Line>(_folder.Write("a.json", $"[\n{good},\n\n{bad}]")), "line 4 of");
+        await FailsAsync(cluster.Data.ReadParquet<Line>(parquet).Distinct(), $"at {nameof(LinqRefereeTests)}.");
+
+        static async Task FailsAsync(Dataset<Line> lines, string place) => Assert.Contains(
+            place, (await Assert.ThrowsAsync<JobFailedException>(() => lines.Select(line => 1 / line.Qty).CountAsync(Token))).Message);
+    }
+
+    [Fact]
+    public async Task Group_AsText_Fails()
+    {
+        var texts = Lines.GroupBy(line => line.Length).Select(g => string.Join(",", g));
+
+        var error = await Assert.ThrowsAsync<JobFailedException>(() => texts.ToListAsync(Token));
+
+        Assert.Contains("A group is not a sequence", error.Message);
+    }
+
+    [Fact]
+    public async Task Writers_WriteComputedProperties_AndNameThoseThatDoNotFit()
+    {
+        var (lines, table) = (Lines.Take(1).Select(line => new Line(2, 3)), $"t{Guid.NewGuid():N}");
+
+        var result = await lines.WriteCsvAsync(_folder.File("lines.csv"), Token);
+        await lines.WriteParquetAsync(_folder.File("lines.parquet"), Token);
+        await lines.WriteTableAsync(table, cancellationToken: Token);
+        await lines.Select(line => new { line.Qty, line.Price }).WriteTableAsync($"{table}_old", cancellationToken: Token);
+        var appended = await lines.WriteTableAsync($"{table}_old", TableWriteMode.Append, cancellationToken: Token);
+
+        Assert.Equal("Qty,Price,Total\n2,3,6\n", await File.ReadAllTextAsync(_folder.File("lines.csv"), Token));
+        Assert.Contains("were not written: Parts.", Assert.Single(result.Warnings));
+        Assert.Equal([new Sum(6)], await cluster.Data.ReadParquet<Sum>(_folder.File("lines.parquet")).ToListAsync(Token));
+        Assert.Equal([new Sum(6)], await cluster.Data.ReadTable<Sum>(table).ToListAsync(Token));
+        Assert.Equal(1, appended.Total);
+    }
+
+#pragma warning disable CA1305, CA1304, CA1311 // The functions leave the culture out on purpose.
+    [Theory]
+    [InlineData("de-DE", "decimal.Parse DateTime.Parse interpolated DateTime.ToString")]
+    [InlineData("tr-TR", "decimal.Parse DateTime.Parse interpolated DateTime.ToString string.ToUpper")]
+    [InlineData("en-US", "DateTime.ToString")]
+    public void Function_ThatDependsOnTheProgramsCulture_GetsAWarning(string culture, string expected)
+    {
+        CultureInfo.CurrentCulture = new(culture);
+        Func<string, object>[] functions =
+        [
+            x => decimal.Parse(x), x => DateTime.Parse(x), x => $"{x.Length / 2.0}", x => DateTime.UnixEpoch.ToString(), x => x.ToUpper(),
+            x => decimal.Parse(x, CultureInfo.InvariantCulture), x => int.Parse(x), x => $"{x.Length} {DateTime.UnixEpoch:yyyy-MM-dd}",
+            x => string.Create(CultureInfo.InvariantCulture, $"{x.Length / 2.0}"), x => new Sum(x.Length),
+        ];
+
+        var warnings = functions.Select(function =>
+        {
+            var writer = new global::Cluster.Data.Pipelines.PlanWriter();
+            writer.WriteFunctions(function);
+            return writer.Warning?.Replace("an interpolated", "interpolated", StringComparison.Ordinal).Split(' ')[3];
+        });
+
+        Assert.Equal(expected.Split(' '), warnings.OfType<string>());
+    }
+
+    [Fact]
+    public async Task Functions_UnderAnotherCulture_HaveTheInvariantOne_AndTheJobWarns()
+    {
+        CultureInfo.CurrentCulture = new("de-DE");
+        using var workers = new WorkerSet(Options.Create(new ClusterDataOptions()));
+
+        var result = await Lines.Take(1).Select(_ => decimal.Parse("1.5")).WriteCsvAsync(_folder.File("out.csv"), Token);
+
+        Assert.Contains("your program's culture, de-DE", Assert.Single(result.Warnings));
+        Assert.Equal(1.5m, await workers.RunAsync(() => decimal.Parse("1.5"), Token));
+        Assert.Equal([1.5m], PipelineTest.Run((EventStream<string> texts) => texts.Select(x => decimal.Parse(x)), ["1.5"], 1));
+        Assert.Equal(
+            [1.5m], PipelineTest.Run((EventStream<string> texts) => texts.SelectAsync(x => Task.FromResult(decimal.Parse(x))), ["1.5"], 1));
+        Assert.Equal("de-DE", CultureInfo.CurrentCulture.Name);
+    }
+#pragma warning restore CA1305, CA1304, CA1311
+
+    [Fact]
+    public void Stream_CountsDistinctValues_AlsoAsTheyAreRetracted_AndRefusesAggregate()
+    {
+        int[] numbers = [1, 1, 2, 2, 3, 4, 4, 4, 1];
+
+        var sizes = PipelineTest.Run(
+            events => events.CountByKey().GroupBy(count => count.Key % 2).Select(g => g.CountDistinct(count => count.Value)), numbers, 5);
+
+        Assert.Equal(
+            numbers.CountBy(n => n).GroupBy(count => count.Key % 2).Select(g => g.DistinctBy(count => count.Value).LongCount()), sizes);
+        Assert.Throws<NotSupportedException>(
+            () => PipelineTest.Run(events => events.GroupBy(n => n).Select(g => g.Aggregate((a, b) => a + b)), numbers, 1));
+    }
+
+    private sealed record Line(int Qty, int Price)
+    {
+        public int Total => Qty * Price;
+
+        public int[] Parts => [Qty, Price];
+    }
+
+    private sealed record Sum(double Total);
+}
