@@ -33,7 +33,8 @@ public sealed class StreamJob
     /// <param name="input">The name of the input. Required if the stream has several.</param>
     /// <param name="cancellationToken">Cancels the wait. The events may still be counted.</param>
     /// <exception cref="ArgumentException">
-    /// An event does not match the input's type or is too large, or the input does not exist. No event was accepted.
+    /// An event does not match the input's type, is too large or is changed by its constructor, or the input does not exist. No event was
+    /// accepted.
     /// </exception>
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     /// <exception cref="OutcomeUnknownException">
@@ -45,6 +46,7 @@ public sealed class StreamJob
         var (contents, bytes) = (new List<byte[]>(), 0L);
         foreach (var item in events)
         {
+            JsonCopy<T>.ThrowIfChanged(item);
             contents.Add(JsonSerializer.SerializeToUtf8Bytes(item, EventJson.Shared));
             if ((bytes += contents[^1].Length) > MaxPushedBytes)
             {

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Text;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Postgres;
@@ -19,6 +20,12 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
 
     private const string Savepoint = "items";
 
+    private const string FindWritable = """
+        SELECT attname FROM pg_attribute
+        WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity <> 'a'
+        """;
+
+    private readonly List<PropertyInfo> _computed = fields is null ? [.. RecordShape.Of(typeof(T)).Computed] : [];
     private readonly string _connection = PostgresTable.ConnectionString(configuration, table.Database);
     private readonly IReadOnlyList<MemberInfo> _members = fields is null ? RecordShape.Of(typeof(T)).Members : [];
     private readonly PostgresEpochs _epochs = new(output);
@@ -156,21 +163,33 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken) ?? throw new ResultException(
             $"The database {connection.Database} has no table {table.Table}. "
             + await SuggestTableAsync(connection, cancellationToken));
-        var columns = (fields?.Select(one => one.Name) ?? _members.Select(member => member.Name)).Select(found.Column).ToArray();
+        List<MemberInfo> members = [.. _members, .. await FindComputedAsync(connection, found, cancellationToken)];
+        var columns = (fields?.Select(one => one.Name) ?? members.Select(member => member.Name)).Select(found.Column).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
         if (keys.Except(columns).FirstOrDefault() is { } missing)
             throw new ResultException($"The items for {table.Table} have no property for its key {missing.Name}.");
 
         var rowType = await PostgresType.FindAsync(connection, found, cancellationToken);
-        var types = columns.Take(_members.Count).Select(column => rowType.Field(column.Name).Type).ToList();
-        _writers = [.. _members.Zip(types, _text.WriterOf)];
+        var types = columns.Take(members.Count).Select(column => rowType.Field(column.Name).Type).ToList();
+        _writers = [.. members.Zip(types, _text.WriterOf)];
         await PostgresEpochs.PrepareAsync(connection, cancellationToken);
         return new(found, columns, keys);
     }
 
+    /// <summary>The computed properties that have a column, unless the server or a stored property fills it.</summary>
+    private async Task<IEnumerable<MemberInfo>> FindComputedAsync(
+        NpgsqlConnection connection, PostgresTable found, CancellationToken cancellationToken)
+    {
+        var writable = _computed.Count == 0 ? [] : await connection.QueryAsync(FindWritable, [found.Quoted], cancellationToken);
+        var free = writable.Select(row => $"{row[0]}").Except(_members.Select(member => found.Column(member.Name).Name)).ToList();
+        return _computed.Where(property => ColumnNames.Find(property.Name, free, out _) >= 0);
+    }
+
     private async Task<string> SuggestTableAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => fields is null
         ? "Create it, for example so: "
-            + await PostgresTableSuggestion.WriteAsync(connection, table.Table, _members, table.Keys ?? [], cancellationToken)
+            + await PostgresTableSuggestion.WriteAsync(
+                connection, table.Table, [.. _members, .. _computed.Where(property => CsvLine.IsValue(property.PropertyType))],
+                table.Keys ?? [], cancellationToken)
         : $"Create it, with columns for {string.Join(", ", fields.Select(one => $"{one.Name} {one.Type}"))}."
             + (table.Keys is { Count: > 0 } keys ? $" It needs a unique index on ({string.Join(", ", keys)})." : "");
 

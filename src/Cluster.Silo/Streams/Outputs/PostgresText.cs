@@ -4,6 +4,7 @@ using System.Numerics;
 using System.Reflection;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams.Pipelines;
@@ -85,7 +86,11 @@ internal sealed class PostgresText
 
     private Func<object, string?> CompositeWriterOf(Type source, PostgresType type)
     {
-        var members = RecordShape.Of(source).Members.ToDictionary(member => type.Field(member.Name).Name);
+        var (shape, names) = (RecordShape.Of(source), Array.ConvertAll(type.Fields, field => field.Name));
+        var members = shape.Members.ToDictionary(member => type.Field(member.Name).Name);
+        foreach (var computed in shape.Computed.Where(property => ColumnNames.Find(property.Name, names, out _) >= 0))
+            members.TryAdd(type.Field(computed.Name).Name, computed);
+
         var writers = Array.ConvertAll(
             type.Fields, field => members.TryGetValue(field.Name, out var member) ? WriterOf(member, field.Type) : null);
         return value => $"({string.Join(',', writers.Select(write => Quote(write?.Invoke(value))))})";

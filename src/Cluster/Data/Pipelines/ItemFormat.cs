@@ -139,17 +139,15 @@ internal sealed class Columns
     /// <exception cref="CannotTravelException">A stored property is not a scalar.</exception>
     public Columns(Type type, bool hasDurations = false)
     {
-        Stored = RecordShape.Of(type).Members;
+        var shape = RecordShape.Of(type);
+        Stored = shape.Members;
         if (Stored.FirstOrDefault(member => !CsvLine.IsValue(RecordShape.TypeOf(member))) is { } nested)
         {
             throw new CannotTravelException(type,
                 $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.");
         }
 
-        var others = type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-            .Where(property => !PlanWriter.IsPlatform(property.Module.Assembly))
-            .Where(property => property.GetMethod is { IsPublic: true } getter && getter.GetParameters() is [])
-            .Where(property => !property.IsDefined(typeof(JsonIgnoreAttribute)) && Stored.All(member => member.Name != property.Name))
+        var others = shape.Computed
             .ToLookup(property => CsvLine.IsValue(property.PropertyType) && (hasDurations || !IsDuration(property.PropertyType)));
         Computed = [.. others[true]];
         Warning = !others[false].Any() ? null

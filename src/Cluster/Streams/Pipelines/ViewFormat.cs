@@ -38,6 +38,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
             rows.Add(isRow
                 ? JsonSerializer.Deserialize<T>(ref reader, EventJson.Shared)!
                 : JsonSerializer.Deserialize<Cell>(ref reader, EventJson.Shared)!.Value);
+            JsonCopy<T>.ThrowIfChanged(rows[^1]);
         }
 
         return rows;

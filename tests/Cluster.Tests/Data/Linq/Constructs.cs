@@ -14,6 +14,17 @@ internal static class Constructs
 
     public static Construct[] All { get; } =
     [
+        // The language.
+        new("", "var (min, names) = (3, new Dictionary<int, string> { [4] = \"four\" }); bool Big(int n) => n > min;",
+            Numbers + """.Where(n => Big(n)).Select(n => n switch { 5 or 6 => "few", _ => names.GetValueOrDefault(n) ?? $"{n:D3}" })"""),
+        new("enum Size { Small, Big }", "",
+            Numbers + ".GroupBy(n => n > 3 ? Size.Big : Size.Small).Select(g => new { g.Key, Mean = g.Average(n => n), Last = g.Last() })"),
+        new("", "", ".Select(x => { try { return checked((byte)(int.Parse(x) * 50)); } catch (OverflowException) { return (int?)null; } })"
+            + ".OrderByDescending(n => n)"),
+        new("", "", ".SelectMany(x => from c in x let digit = c - '0' where digit > 0 select (x, digit)).DistinctBy(pair => pair.digit)"),
+        new("", "var start = new DateOnly(2024, 1, 28);",
+            Numbers + ".Select(n => start.AddDays(n)).GroupBy(day => day.Month).Select(g => g.Sum(day => day.Day / 4m))"),
+
         // Static fields.
         new("static int Limit;", "Limit = 7;", Above),
         new("static int Limit { get; set; } = 2;", "Limit = 7;", Above),
@@ -38,6 +49,10 @@ internal static class Constructs
         new("static class Of<T> { public static T Value; }", "Of<int>.Value = 7; Of<long>.Value = 9;",
             ".Select(x => Of<int>.Value + Of<long>.Value)"),
         new("""static Regex Pattern = new("1");""", """Pattern = new("2");""", ".Where(x => Pattern.IsMatch(x))", ".Pattern, which"),
+        new("static readonly IConfiguration Config = new ConfigurationBuilder().AddInMemoryCollection().Build();",
+            """Config["unit"] = "m";""", """.Select(x => x + Config["unit"])""", ".Config, which"),
+        new("static string Unit; record Size(string N) { public string Text => N + Unit; } record Box(Size Size);", """Unit = "m";""",
+            """.Select(x => JsonSerializer.Serialize(new Box(new(x))))"""),
         new("static Func<string, bool> Rule = x => true;", "Rule = x => false;", ".Where(x => Rule(x))", ".Rule, which"),
         new("class Box { public int Min; } static readonly Lazy<Box> One = new(() => new Box());", "One.Value.Min = 7;",
             ".Select(x => One.Value.Min)", ".One, which"),
@@ -114,6 +129,7 @@ internal static class Constructs
         // Types between operators.
         new("", "", """.Select(x => Regex.Match(x, "1")).Where(m => m.Success).Select(m => m.Value)"""),
         new("", "", """.Select(x => new { x, Node = JsonNode.Parse(x), Uri = new Uri("a://b/" + x) }).Select(a => $"{a.Node}{a.Uri}")"""),
+        new("", "", ".Select(x => JsonDocument.Parse(x).RootElement).Where(e => e.GetInt32() > 7).Select(e => e.GetRawText())"),
         new("", "", """.SelectMany(x => Regex.Matches(x, ".")).GroupBy(m => m.Index).Select(g => g.Count())"""),
         new("", "", ".Select(x => new int[x.Length, 2]).Select(grid => (object)grid.Length).Select(n => (int)n)"),
         new("", "", """.Select(x => Regex.Match(x, "1")).OrderBy(m => m.Value).Select(m => m.Value)""", "The type Match, which"),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Data;
+using Cluster.Data.Pipelines;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Streams;
@@ -13,6 +14,8 @@ namespace Cluster.Tests.Data;
 public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
+
+    private static int Offset { get; set; } = 1;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -143,7 +146,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
 
         var warnings = functions.Select(function =>
         {
-            var writer = new global::Cluster.Data.Pipelines.PlanWriter();
+            var writer = new PlanWriter();
             writer.WriteFunctions(function);
             return writer.Warning?.Replace("an interpolated", "interpolated", StringComparison.Ordinal).Split(' ')[3];
         });
@@ -180,6 +183,17 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
             numbers.CountBy(n => n).GroupBy(count => count.Key % 2).Select(g => g.DistinctBy(count => count.Value).LongCount()), sizes);
         Assert.Throws<NotSupportedException>(
             () => PipelineTest.Run(events => events.GroupBy(n => n).Select(g => g.Aggregate((a, b) => a + b)), numbers, 1));
+    }
+
+    [Fact]
+    public void Plan_ThatReadsAnAssignableField_IsClosedToOlderSilos_AndNamesOnlyItsOwnFields()
+    {
+        var plan = new PlanWriter().WriteFunctions((int n) => n + Offset);
+        var foreign = plan.Statics![0] with { Declaring = new("System.Environment, System.Private.CoreLib", null, 0, null) };
+
+        Assert.Equal(PlanNames.OfVersion5, plan.Root.Operator);
+        Assert.Equal("", new PlanWriter().WriteFunctions((int n) => Constructs.Lines[n]).Root.Operator);
+        Assert.Contains("does not belong", StaticFields.Restore(plan with { Statics = [foreign] }, [GetType().Assembly]));
     }
 
     private sealed record Line(int Qty, int Price)

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Emit;
+using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Tests.Data;
 
@@ -15,7 +16,8 @@ internal sealed class UserProgram : IDisposable
     private const string Usings = "using System; using System.Collections.Concurrent; using System.Collections.Frozen; "
         + "using System.Collections.Generic; using System.Collections.Immutable; using System.Globalization; using System.Linq; "
         + "using System.Text; using System.Text.Json.Nodes; using System.Text.RegularExpressions; using System.Threading; "
-        + "using System.Threading.Tasks; using Cluster.Data; using Cluster.Graphs; using Cluster.Streams; ";
+        + "using System.Threading.Tasks; using Cluster.Data; using Cluster.Graphs; using Cluster.Streams; using System.Text.Json; "
+        + "using Microsoft.Extensions.Configuration; ";
 
     private readonly TemporaryFolder _folder = new();
     private readonly Assembly _assembly;
@@ -26,7 +28,7 @@ internal sealed class UserProgram : IDisposable
         var compilation = CSharpCompilation.Create(
             name,
             [CSharpSyntaxTree.ParseText(Usings + source, path: "Program.cs", encoding: Encoding.UTF8)],
-            CompilerReferences.Get(),
+            CompilerReferences.Get(typeof(IConfiguration).Assembly.Location, typeof(ConfigurationBuilder).Assembly.Location),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: level));
         using (var file = File.Create(_folder.File($"{name}.dll")))
         using (var symbols = File.Create(_folder.File($"{name}.pdb")))

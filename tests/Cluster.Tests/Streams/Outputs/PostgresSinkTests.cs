@@ -206,6 +206,17 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
         Assert.Equal(["infinity infinity 2024-01-02 10:00:00"], await QueryAsync("SELECT concat_ws(' ', until, expires, times[1]) FROM t"));
     }
 
+    [LongFact]
+    public async Task ComputedProperties_FillTheirColumns_UnlessTheServerDoes()
+    {
+        await ExecuteAsync("CREATE TYPE part AS (n int, twice int); "
+            + "CREATE TABLE t (n int, twice int, next int GENERATED ALWAYS AS (n + 100) STORED, half part)");
+
+        await Sink<Number>(Output()).PublishAsync(1, [new(6)]);
+
+        Assert.Equal("(6,12,106,\"(3,6)\")", await RowsAsync());
+    }
+
     private static StreamOutput Output(int format = 1) => new("s", 0, Guid.NewGuid(), format);
 
     private PostgresSink<T> Sink<T>(StreamOutput output, params string[] keys) => new(new("shop", "t", keys), output, Configuration);
@@ -221,6 +232,15 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     private sealed record Schedule(DayOfWeek[] Days, DateTimeOffset[] Times);
 
     private sealed record Validity(DateTime Until, DateTimeOffset Expires, string[] Times);
+
+    private sealed record Number(int N)
+    {
+        public int Twice => 2 * N;
+
+        public int Next => N + 1;
+
+        public Number Half => new(N / 2);
+    }
 
     private sealed record Timed(DateTimeOffset At, int N);
 }

@@ -2,6 +2,7 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
 
 namespace Cluster.Data.Pipelines;
 
@@ -30,6 +31,12 @@ internal sealed class RecordShape
 
     /// <summary>The properties and public fields: those that the constructor takes, in its order, and the others.</summary>
     public IReadOnlyList<MemberInfo> Members => [.. _arguments, .. _rest];
+
+    /// <summary>The public properties that hold no state, except those with <see cref="JsonIgnoreAttribute"/>.</summary>
+    public IEnumerable<PropertyInfo> Computed => _type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+        .Where(property => !PlanWriter.IsPlatform(property.Module.Assembly))
+        .Where(property => property.GetMethod is { IsPublic: true } getter && getter.GetParameters() is [])
+        .Where(property => !property.IsDefined(typeof(JsonIgnoreAttribute)) && Members.All(member => member.Name != property.Name));
 
     /// <exception cref="CannotTravelException">The type holds more than its properties.</exception>
     public static RecordShape Of(Type type) => new(type);

@@ -21,8 +21,8 @@ internal sealed class FunctionChecks
     public void Add(IReadOnlyList<Delegate> functions, Type[] types, bool isCall)
     {
         var uses = new FunctionUses(functions is [var first, ..] ? first.Method.Module.Assembly : null);
+        uses.AddItems(types);
         functions.ToList().ForEach(uses.Add);
-        Array.ForEach(types, uses.AddItems);
         uses.FollowOverrides();
 
         // The value of a field may lead to more code, and so to more fields.

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Json;
 using Cluster.Data.Uploads;
 
 namespace Cluster.Data.Pipelines;
@@ -57,25 +58,30 @@ internal sealed class FunctionUses(Assembly? own)
         Follow(function.Method);
     }
 
-    /// <summary>Adds a type of items. Readers call its constructors, and writers call its getters.</summary>
-    public void AddItems(Type type)
+    /// <summary>Adds types of items. Readers and writers call the constructors and accessors in them.</summary>
+    public void AddItems(params Type[] types)
     {
-        See(type);
-        foreach (var method in type.GetProperties().Select(property => property.GetMethod).Concat<MethodBase?>(type.GetConstructors()))
-            Follow(method);
+        HashSet<Type> items = [];
+        Array.ForEach(types, type => See(type, items));
+        _types.UnionWith(items);
+        foreach (var type in items.Where(IsUsers))
+        {
+            var accessors = type.GetProperties(Members).SelectMany(property => property.GetAccessors());
+            accessors.Concat<MethodBase>(type.GetConstructors()).ToList().ForEach(Follow);
+        }
     }
 
     public void Follow(MethodBase? method) => Walk(method, []);
 
     /// <summary>Notes a type whose objects the function may meet, and whose virtual methods it may therefore call.</summary>
-    public void See(Type type)
+    public void See(Type type, HashSet<Type>? seen = null)
     {
-        if (type.ContainsGenericParameters || !_types.Add(type))
+        if (type.ContainsGenericParameters || !(seen ?? _types).Add(type))
             return;
 
         var parts = IsUsers(type) && !MethodCode.IsClosure(type) ? type.GetFields(Members).Select(field => field.FieldType) : [];
         foreach (var part in parts.Concat(type.GenericTypeArguments).Append(type.GetElementType()).OfType<Type>())
-            See(part);
+            See(part, seen);
     }
 
     /// <summary>Follows virtual calls into the types that have been seen, until they lead to nothing new.</summary>
@@ -230,6 +236,9 @@ internal sealed class FunctionUses(Assembly? own)
 
         if (!PlanWriter.IsPlatform(type.Assembly))
             return Walk(called, arguments);
+
+        if (type == typeof(JsonSerializer) && called.IsGenericMethod)
+            AddItems(called.GetGenericArguments());
 
         var isAtomic = type == typeof(Interlocked) || type == typeof(Volatile);
         foreach (var (parameter, origin) in called.GetParameters().Reverse().Zip(arguments.Reverse()))

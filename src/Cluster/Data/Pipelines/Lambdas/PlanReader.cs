@@ -49,9 +49,15 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
 
         var definition = type.Assembly is { } assembly ? assemblies[assembly].ManifestModule.ResolveType(type.Number)
             : !isLocal || _names.Types.ContainsKey(type.Name!) ? _names.Types[type.Name!]
-            : Type.GetType(type.Name!, AssemblyLoadContext.GetLoadContext(assemblies[0])!.LoadFromAssemblyName, null, throwOnError: true)!;
+            : FindPlatformType(type.Name!);
         return arguments.Length > 0 ? definition.MakeGenericType(arguments) : definition;
     }
+
+    private Type FindPlatformType(string name) =>
+        Type.GetType(name, AssemblyLoadContext.GetLoadContext(assemblies[0])!.LoadFromAssemblyName, null)
+            is { IsConstructedGenericType: false, HasElementType: false } type && PlanWriter.IsPlatform(type.Assembly)
+            ? type
+            : throw new TypeLoadException($"{name} is not a type of .NET.");
 
     public Delegate ReadFunction(PlanFunction function)
     {

@@ -38,9 +38,12 @@ internal sealed class PlanWriter(PlanNames? names = null)
     private PipelinePlan PlanOf(PlanNode root)
     {
         var statics = _checks.Statics.Select(field => field.Value with { Declaring = WriteLocalType(field.Key.DeclaringType!) }).ToList();
+
+        // A silo of version 0.4 would use the initial value of a field that the program may have assigned.
+        var needsVersion5 = _checks.HasNewAggregates || _checks.Statics.Keys.Any(field => !field.IsInitOnly);
         return new(
             [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))],
-            _checks.HasNewAggregates ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root)
+            needsVersion5 ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root)
         {
             Statics = statics.Count > 0 ? statics : null,
         };

@@ -10,6 +10,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Data.Uploads;
+using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Data.Pipelines;
 
@@ -73,6 +74,9 @@ internal static class StaticFields
         var (reader, refusal) = (new PlanReader(assemblies), (string?)null);
         foreach (var wanted in plan.Statics ?? [])
         {
+            if (wanted.Declaring.Assembly is null)
+                return $"The static field {wanted.Name} does not belong to the pipeline's assemblies.";
+
             var field = reader.ReadType(wanted.Declaring, isLocal: true).GetField(wanted.Name, Declared)!;
             try
             {
@@ -149,6 +153,7 @@ internal static class StaticFields
                 Of(Convert.ToString(value, CultureInfo.InvariantCulture)),
             Uri or Version or TimeZoneInfo or MemberInfo or JsonNode or StringBuilder => Of(value.ToString()),
             Regex regex => Of($"{regex.Options} {regex}"),
+            IConfiguration settings => Of(string.Join('\n', settings.AsEnumerable())),
             Encoding encoding => Of(encoding.WebName),
             CultureInfo formats => Of(Cultures.Describe(formats)),
             NumberFormatInfo formats => Of((formats.NumberDecimalSeparator, formats.NumberGroupSeparator)),

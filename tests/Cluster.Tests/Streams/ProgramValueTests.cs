@@ -4,7 +4,7 @@ using Cluster.Tests.Data;
 namespace Cluster.Tests.Streams;
 
 [Collection(nameof(StreamSilos))]
-public sealed class StaticFieldTests(StreamSilos silos)
+public sealed class ProgramValueTests(StreamSilos silos)
 {
     [LongFact]
     public async Task Stream_ThatReadsStaticFields_GetsTheProgramsValues_OrIsRefused()
@@ -40,5 +40,36 @@ public sealed class StaticFieldTests(StreamSilos silos)
 
         Assert.Equal(["2m"], File.ReadLines(folder.File("out.txt")));
         Assert.Contains("The static field Numbers.Pattern, which a function uses, has another value on the silos", error.Message);
+    }
+
+    [LongFact]
+    public async Task Value_ThatItsConstructorWouldConvertAgain_IsNeitherPushedNorReadFromAView()
+    {
+        var token = TestContext.Current.CancellationToken;
+        var stream = await silos.Streams.From(new PushedEvents<Tag>()).Select(tag => new Price(100 * tag.Name.Length))
+            .ToView("converted_prices").StartAsync("converted-prices", token);
+
+        var pushing = await Assert.ThrowsAsync<ArgumentException>(() => stream.PushAsync([new { Price = new Price(700) }], null, token));
+        await stream.PushAsync([new Tag(" a ")], null, token);
+        await Eventually.GivesAsync(() => stream.GetStatusAsync(token), status => status.Events == 1);
+        await stream.StopAsync(token);
+        var reading = await Assert.ThrowsAsync<ArgumentException>(() => silos.Streams.ReadViewAsync<Price>("converted_prices", token));
+
+        Assert.All([pushing, reading], error => Assert.Contains("changes a value in a constructor", error.Message));
+        Assert.Equal([new(1)], await silos.Streams.ReadViewAsync<Euros>("converted_prices", token));
+    }
+
+    private sealed record Price(decimal Amount)
+    {
+        public decimal Amount { get; } = Amount / 100;
+    }
+
+    private sealed record Euros(decimal Amount);
+
+    private sealed record Tag(string Name)
+    {
+        public string Name { get; } = Name.Trim();
+
+        public string Unique => $"{Name}{Guid.NewGuid()}";
     }
 }
