@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cluster.Data.Pipelines;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Compute;

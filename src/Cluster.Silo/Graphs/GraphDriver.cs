@@ -1,4 +1,3 @@
-using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Graphs;
 using Cluster.Learning;

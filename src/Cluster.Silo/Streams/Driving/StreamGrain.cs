@@ -1,4 +1,3 @@
-using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;

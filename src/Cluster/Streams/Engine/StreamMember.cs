@@ -1,4 +1,3 @@
-using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
