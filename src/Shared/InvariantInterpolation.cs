@@ -5,13 +5,12 @@ using PlatformHandler = platform::System.Runtime.CompilerServices.DefaultInterpo
 
 namespace System.Runtime.CompilerServices;
 
-/// <summary>
-/// Formats this assembly's interpolated strings with the invariant culture. The compiler prefers it to the platform's type of that name.
-/// </summary>
-/// <remarks>
-/// Our libraries run under the culture of the user's program, and no analyzer reports <c>$"{number}"</c>. It would put <c>1,5</c> into SQL
-/// on a German machine, and a minus sign that is not ASCII on a Swedish one.
-/// </remarks>
+// Formats this assembly's interpolated strings with the invariant culture. The compiler prefers it to the platform's type of that name.
+//
+// Our libraries run under the culture of the user's program, and no analyzer reports $"{number}". It would put 1,5 into SQL on a German
+// machine, and a minus sign that is not ASCII on a Swedish one.
+//
+// This is no doc comment, because ASP.NET's OpenAPI support fails if two assemblies document a type of the same name.
 [InterpolatedStringHandler]
 internal ref struct DefaultInterpolatedStringHandler(int literalLength, int formattedCount)
 {

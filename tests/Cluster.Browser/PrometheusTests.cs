@@ -53,7 +53,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
         await File.WriteAllTextAsync(Path.Combine(folder, "prometheus.yml"), settings, Cancel);
         await File.WriteAllTextAsync(Path.Combine(folder, "alerts.yaml"), alerts, Cancel);
         await File.WriteAllTextAsync(Path.Combine(folder, "dashboard-token"), Token, Cancel);
-        var address = $"127.0.0.1:{AnotherDashboard.FreePort()}";
+        var address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         await using var prometheus = ProgramRun.StartInstalled(
             "prometheus", folder, "--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address={address}");
 

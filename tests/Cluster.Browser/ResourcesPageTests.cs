@@ -122,7 +122,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await using var silos = await chromium.OpenAsync(cluster.Url);
         await overview.GoAsync("/");
         await silos.GoAsync("/silos");
-        var address = $"127.0.0.1:{AnotherDashboard.FreePort()}@1";
+        var address = $"127.0.0.1:{FreePorts.Take(1)[0]}@1";
 
         // Not Joining: the silos would probe it, and might evict it before the dashboard has seen it.
         foreach (var (status, members) in new[] { (SiloStatus.Created, 4), (SiloStatus.Dead, 3) })

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 
 namespace Cluster.TestKit;
@@ -12,7 +13,9 @@ internal static class TestCulture
     [ModuleInitializer]
     internal static void Choose()
     {
-        if (Environment.GetEnvironmentVariable("CLUSTER_CULTURE") is { Length: > 0 } name)
+        // A silo that runs a test's pipeline loads this assembly too.
+        var isTestProcess = Assembly.GetEntryAssembly() == typeof(TestCulture).Assembly;
+        if (isTestProcess && Environment.GetEnvironmentVariable("CLUSTER_CULTURE") is { Length: > 0 } name)
             CultureInfo.DefaultThreadCurrentCulture = CultureInfo.GetCultureInfo(name, predefinedOnly: true);
     }
 }

@@ -16,7 +16,7 @@ internal sealed class Statement(string source, int start, int end)
     /// <summary>The types of the parameters; null where the context decides.</summary>
     public List<PgType?> Types { get; } = [];
 
-    /// <summary>Whether the client was told the types of the parameters. It then sends an untyped one as text.</summary>
+    /// <summary>Whether the client has received the types of the parameters. It then sends an untyped one as text.</summary>
     public bool HasReportedTypes { get; set; }
 
     /// <summary>The columns last described to the client, which uses them to decode rows until its next Describe.</summary>

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 
 namespace Cluster.Browser;
 
@@ -19,7 +17,7 @@ internal sealed class AnotherDashboard : IAsyncDisposable
     /// <param name="token">The token that the dashboard requires, if any.</param>
     public static async Task<AnotherDashboard> StartAsync(string folder, Dictionary<string, string> variables, string? token = null)
     {
-        var url = $"http://127.0.0.1:{FreePort()}";
+        var url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
         variables["ASPNETCORE_URLS"] = url;
         var dashboard = new AnotherDashboard(ProgramRun.Start(Repository.Dashboard, folder, [], variables), url);
         using var http = dashboard.Client(token);
@@ -43,11 +41,4 @@ internal sealed class AnotherDashboard : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _program.DisposeAsync();
-
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 }

@@ -29,7 +29,7 @@ public sealed class IdentityProvider : IAsyncLifetime
         ["nameless"] = ["staff"],
     };
 
-    private readonly int _port = AnotherDashboard.FreePort();
+    private readonly int _port = FreePorts.Take(1)[0];
     private readonly LaggingClock _clock = new();
     private WebApplication _app = null!;
 

@@ -1,6 +1,4 @@
-using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 
 namespace Cluster.Browser;
 
@@ -20,7 +18,7 @@ public sealed class LoneDashboard : IAsyncLifetime
     private ProgramRun? _dashboard;
 
     /// <summary>An HTTP client that sends no token.</summary>
-    public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePort()}") };
+    public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
 
     /// <summary>Additional environment variables for the next start.</summary>
     public Dictionary<string, string> Variables { get; } = [];
@@ -81,12 +79,5 @@ public sealed class LoneDashboard : IAsyncLifetime
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         return await Http.SendAsync(request, TestContext.Current.CancellationToken);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -15,6 +15,7 @@ public sealed class SiloCultureTests : IDisposable
     [Fact(Timeout = 120_000)]
     public async Task Silo_OnAGermanMachine_HasNamedCulturesAndTimeZones_AndTheInvariantDefault()
     {
+        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
         await using var silos = await StartAsync("LC_ALL", "de_DE.UTF-8");
         var cluster = await silos.ConnectAsync(Token);
         string[] lines = ["caf\u00e9", "cafe\u0301"];

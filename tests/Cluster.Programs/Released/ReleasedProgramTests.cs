@@ -122,15 +122,15 @@ public sealed class ReleasedProgramTests
     }
 
     [LongTheory]
-    [InlineData("format3.tar.gz", "Cluster.Released3")]
-    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4")]
-    public async Task Backup_WrittenByARelease_RestoresIntoAFreshClusterWithItsStore(string data, string program)
+    [InlineData("format3.tar.gz", "Cluster.Released3", "the files of all tables and stores")]
+    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4", "the files of the store main")]
+    public async Task Backup_WrittenByARelease_RestoresIntoAFreshClusterWithItsStore(string data, string program, string omitted)
     {
         using var old = new TemporaryFolder();
         Unpack(data)(old.Path);
         await using var silos = await SiloProcesses.StartAsync(
             NodeAssembly.Path, 1, Token, Settings, folder => Directory.Move(old.File("files"), Path.Combine(folder, "files")));
-        Assert.Contains("the files of all tables and stores", (await ClusterBackups.VerifyAsync(old.File("shop.backup"), Token)).Omitted);
+        Assert.Contains(omitted, (await ClusterBackups.VerifyAsync(old.File("shop.backup"), Token)).Omitted);
 
         var restore = await (await silos.ConnectAsync(Token)).Backups.RestoreAsync(old.File("shop.backup"), false, 0, null, Token);
         await Eventually.TrueAsync(() => silos.Silos[0].HasExited, "the silo has stopped for the restore");

@@ -33,6 +33,7 @@ public sealed class SliceTests
         ("Files", "Stores"), ("Stores", "Files"), ("Stores", "Compute"), ("Tables", "Stores"), // Both kinds of path have the same rules.
         ("Stores", "Tables"), // Uploads and deletions stay out of the folders of tables.
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
+        ("Tables", "Sql"), // A column's declared type is written as in SQL.
         ("Shapes", "Data"), // Stored types are described by the codecs of pipelines.
         ("Scaling", "Compute"), // The advice counts waiting tasks.
         .. new[] { "Locks", "Registers", "Transactions", "Stores", "Tables" }.Select(slice => ("Backup", slice)),

@@ -68,10 +68,10 @@ public sealed partial class WordingTests
     [GeneratedRegex(@"Cluster\.Released|WordingTests\.cs")]
     private static partial Regex ExemptFiles();
 
-    /// <summary>Released names of the API, the wire, stored data and log events; the Unix account; a message of Orleans.</summary>
+    /// <summary>Released names of the API, the wire, stored data and log events; the Unix account; names of libraries.</summary>
     [GeneratedRegex(
         """
-        InDoubtPatience | Most(Steps|Frequent|Words) | mostRounds | "patience" | patience\ (=\ null|\?\?)
+        InDoubtPatience | Most(Steps|Frequent|Words|SignificantBits) | mostRounds | "patience" | patience\ (=\ null|\?\?)
         | Alias\("[^"]*"\) | TellWanted | MendSaga | NotTold | "nobody" | >nobody< | postgres\ or\ nobody | told\ I\ am\ dead
         """,
         RegexOptions.IgnorePatternWhitespace)]

@@ -129,7 +129,6 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         Assert.Equal(1, appended.Total);
     }
 
-#pragma warning disable CA1305, CA1304, CA1311 // The functions leave the culture out on purpose.
     [Theory]
     [InlineData("de-DE", "decimal.Parse DateTime.Parse interpolated DateTime.ToString")]
     [InlineData("tr-TR", "decimal.Parse DateTime.Parse interpolated DateTime.ToString string.ToUpper")]
@@ -137,14 +136,21 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     public void Function_ThatDependsOnTheProgramsCulture_GetsAWarning(string culture, string expected)
     {
         CultureInfo.CurrentCulture = new(culture);
-        Func<string, object>[] functions =
-        [
-            x => decimal.Parse(x), x => DateTime.Parse(x), x => $"{x.Length / 2.0}", x => DateTime.UnixEpoch.ToString(), x => x.ToUpper(),
-            x => decimal.Parse(x, CultureInfo.InvariantCulture), x => int.Parse(x), x => $"{x.Length} {DateTime.UnixEpoch:yyyy-MM-dd}",
-            x => string.Create(CultureInfo.InvariantCulture, $"{x.Length / 2.0}"), x => new Sum(x.Length),
-        ];
+        using var program = new UserProgram("""
+            record Sum(double Total);
+            public static class Functions
+            {
+                public static Func<string, object>[] All() =>
+                [
+                    x => decimal.Parse(x), x => DateTime.Parse(x), x => $"{x.Length / 2.0}", x => DateTime.UnixEpoch.ToString(),
+                    x => x.ToUpper(), x => decimal.Parse(x, CultureInfo.InvariantCulture), x => int.Parse(x), x => new Sum(x.Length),
+                    x => $"{x.Length} {DateTime.UnixEpoch:yyyy-MM-dd}",
+                    x => string.Create(CultureInfo.InvariantCulture, $"{x.Length / 2.0}"),
+                ];
+            }
+            """);
 
-        var warnings = functions.Select(function =>
+        var warnings = program.Call<Func<string, object>[]>("Functions", "All").Select(function =>
         {
             var writer = new PlanWriter();
             writer.WriteFunctions(function);
@@ -154,6 +160,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         Assert.Equal(expected.Split(' '), warnings.OfType<string>());
     }
 
+#pragma warning disable CA1305 // The functions leave the culture out on purpose.
     [Fact]
     public async Task Functions_UnderAnotherCulture_HaveTheInvariantOne_AndTheJobWarns()
     {
@@ -169,7 +176,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
             [1.5m], PipelineTest.Run((EventStream<string> texts) => texts.SelectAsync(x => Task.FromResult(decimal.Parse(x))), ["1.5"], 1));
         Assert.Equal("de-DE", CultureInfo.CurrentCulture.Name);
     }
-#pragma warning restore CA1305, CA1304, CA1311
+#pragma warning restore CA1305
 
     [Fact]
     public void Stream_CountsDistinctValues_AlsoAsTheyAreRetracted_AndRefusesAggregate()

@@ -46,7 +46,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     [InlineData("id,amount,note\n1,2,\"a\nb\"\n2,3,5\" pipe", "2|3")]
     public async Task Csv_WithNumbersAsPeopleWriteThem_IsRead(string content, string amounts) => Assert.Equal(
         amounts,
-        string.Join('|', (await cluster.Data.ReadCsv<Sale>(Write("in.csv", content)).ToListAsync(Ended)).Select(sale => sale.Amount)));
+        string.Join('|', (await cluster.Data.ReadCsv<Sale>(Write("in.csv", content)).ToListAsync(Ended)).Select(row => $"{row.Amount}")));
 
     [LongFact]
     public async Task OpenQuote_InALargeFile_IsNamedByItsLine()

@@ -66,13 +66,13 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         var file = Write(Enumerable.Range(0, 30).Select(i => $"{i % 3}.5,{classes.Split(' ')[i % 3]}").Prepend("x,y"));
 
         var dropped = await FitAsync(file, "--target y --model tree");
-        var kept = await FitAsync(file, $"--target y --model tree --publish marked {remedy}");
+        var kept = await FitAsync(file, $"--target y --model tree --publish classes {remedy}");
 
         Assert.Contains($"In 10 rows, the target 'y' has '{marker}'", Warnings(dropped));
         Assert.All(remedy.Split(' ').Where(word => word[0] == '-'), option => Assert.Contains(option, Warnings(dropped)));
         Assert.Equal("", Warnings(kept));
-        Assert.Equal(marker, (await Client.Models.PredictAsync("marked", new { x = 0.5 }, Token)).Label);
-        Assert.Contains($"The model knows '{marker}' in column 'y'", (await RunAsync("score", "marked", file)).Error);
+        Assert.Equal(marker, (await Client.Models.PredictAsync("classes", new { x = 0.5 }, Token)).Label);
+        Assert.Contains($"The model knows '{marker}' in column 'y'", (await RunAsync("score", "classes", file)).Error);
     }
 
     [Fact]

@@ -83,12 +83,12 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
         await Sql.RunAsync("CREATE TABLE shifts (starts TIME, badge UUID, doc JSON)");
         await Sql.RunAsync($"INSERT INTO shifts VALUES ('9:00', '{badge}', '[1]'), ('17:00', NULL, NULL)");
 
-        await Sql.RunAsync("CREATE STREAM mornings INTO TABLE early KEEP NOTHING AS FROM follow_table('shifts') WHERE starts < '9:30'");
+        await Sql.RunAsync("CREATE STREAM mornings INTO TABLE dawn KEEP NOTHING AS FROM follow_table('shifts') WHERE starts < '9:30'");
 
         await Sql.ReportsAsync("mornings,running,2,");
-        await Sql.BecomesAsync("FROM early WHERE starts = '9:00'", $"09:00:00,{badge},[1]");
+        await Sql.BecomesAsync("FROM dawn WHERE starts = '9:00'", $"09:00:00,{badge},[1]");
         await Sql.RunAsync("DROP STREAM mornings");
-        Assert.Equal([new("09:00:00", $"{badge}", "[1]")], await cluster.Client.Data.ReadSql<Shift>($"FROM early").ToListAsync(Token));
+        Assert.Equal([new("09:00:00", $"{badge}", "[1]")], await cluster.Client.Data.ReadSql<Shift>($"FROM dawn").ToListAsync(Token));
     }
 
     public sealed record Shift(string Starts, string Badge, string Doc);
