@@ -19,18 +19,19 @@ try
     await host.StartAsync(deadline.Token);
     var cluster = host.Services.GetRequiredService<ClusterClient>();
     await MeetTheSilosAsync(cluster, deadline.Token);
-    var growing = ReadAlongAsync(cluster, deadline.Token); // takes a few seconds, so the tour continues meanwhile
-    await CountWordsAsync(cluster, deadline.Token);
-    await CountInThreeLinesAsync(cluster, deadline.Token);
-    await AskTheBookAsync(cluster, deadline.Token);
-    await KeepATableAsync(cluster, deadline.Token);
-    await TakeALockAsync(cluster, deadline.Token);
-    await RememberTheVisitAsync(cluster, deadline.Token);
-    await MoveMoneyAsync(cluster, deadline.Token);
-    await BookTripsAsync(cluster, deadline.Token);
-    await KnowPenguinsAsync(cluster, deadline.Token);
-    Console.WriteLine();
-    Console.WriteLine(await growing);
+
+    // The steps run side by side, and their reports appear in this order.
+    Func<ClusterClient, CancellationToken, Task<string?>>[] steps =
+    [
+        CountWordsAsync, CountInThreeLinesAsync, AskTheBookAsync, KeepATableAsync, TakeALockAsync, RememberTheVisitAsync, MoveMoneyAsync,
+        BookTripsAsync, KnowPenguinsAsync, ReadAlongAsync,
+    ];
+    foreach (var step in Array.ConvertAll(steps, step => Task.Run(() => step(cluster, deadline.Token))))
+    {
+        if (await step is { } report)
+            Console.WriteLine($"\n{report}");
+    }
+
     WhatToTryNext();
     await host.StopAsync(deadline.Token);
     return 0;
@@ -56,25 +57,20 @@ static async Task MeetTheSilosAsync(ClusterClient cluster, CancellationToken can
         $"A cluster of {silos.Count} {(silos.Count == 1 ? "silo" : "silos")}: {string.Join(", ", silos.Select(silo => silo.Name))}.");
 }
 
-static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> CountWordsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // Use small splits, so that even a short book gives every silo work.
     var job = await cluster.Data.StartAsync(new WordCountOptions { Paths = [Book], SplitBytes = 64 << 10 }, cancellationToken);
     var result = await job.WaitAsync(cancellationToken);
     var status = await job.GetStatusAsync(cancellationToken);
 
-    Console.WriteLine();
-    Console.WriteLine("The words of Pride and Prejudice:");
-    foreach (var (word, count) in result.Top)
-        Console.WriteLine($"{word,8} {count,6:N0} {new string('#', (int)(40 * count / result.Top[0].Value))}");
-
-    var silos = status.Partitions.Select(partition => partition.Silo).Distinct().Order();
-    Console.WriteLine(
-        $"{result.Total:N0} words, {result.Distinct:N0} different, counted in {result.Elapsed.TotalSeconds:0.00} s on "
-        + $"{string.Join(", ", silos)}.");
+    var bars = result.Top.Select(word => $"{word.Key,8} {word.Value,6:N0} {new string('#', (int)(40 * word.Value / result.Top[0].Value))}");
+    var silos = string.Join(", ", status.Partitions.Select(partition => partition.Silo).Distinct().Order());
+    return $"The words of Pride and Prejudice:\n{string.Join('\n', bars)}\n"
+        + $"{result.Total:N0} words, {result.Distinct:N0} different, counted in {result.Elapsed.TotalSeconds:0.00} s on {silos}.";
 }
 
-static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> AskTheBookAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // SQL over files. Interpolated values are sent as parameters and never become part of the SQL text.
     var people = await cluster.Sql.QueryAsync<(string Name, long Times)>(
@@ -84,17 +80,15 @@ static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cance
         GROUP BY name ORDER BY times DESC LIMIT 3
         """,
         cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine(
-        $"SQL over the same book names its people: "
-        + $"{string.Join(", ", people.Select(person => $"{person.Name} ({person.Times:N0} times)"))}.");
+    return $"SQL over the same book names its people: "
+        + $"{string.Join(", ", people.Select(person => $"{person.Name} ({person.Times:N0} times)"))}.";
 }
 
-static async Task KeepATableAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> KeepATableAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // All silos can read a store, even on different machines. A table there is in the Delta Lake format, which other engines read.
     if (!(await cluster.Files.ListStoresAsync(cancellationToken)).Any(store => store is { Name: "main", IsReadOnly: false }))
-        return;
+        return null;
 
     var file = $"store://main/tour/penguins-{Guid.NewGuid():N}.csv"; // several tours may run at once
     await cluster.Files.PutAsync(Penguins, file, cancellationToken: cancellationToken);
@@ -102,21 +96,19 @@ static async Task KeepATableAsync(ClusterClient cluster, CancellationToken cance
         $"CREATE TABLE IF NOT EXISTS tour_penguins PARTITIONED BY (island) AS FROM read_csv({file})", cancellationToken);
     await cluster.Files.DeleteAsync(file, cancellationToken);
     var counts = await cluster.Sql.QueryAsync<long>($"SELECT count(*) FROM tour_penguins WHERE island = 'Biscoe'", cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine($"An uploaded file became the table tour_penguins. Its partition for Biscoe has {counts[0]} penguins.");
+    return $"An uploaded file became the table tour_penguins. Its partition for Biscoe has {counts[0]} penguins.";
 }
 
-static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> CountInThreeLinesAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // The same count as a pipeline of LINQ-style operators, run by all silos.
     var top = await cluster.Data.ReadText(Book)
         .SelectMany(line => line.Words()).CountByKey()
         .TopAsync(5, cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine($"The same as a pipeline of three lines: {string.Join(", ", top.Select(word => $"{word.Key} {word.Value:N0}"))}.");
+    return $"The same as a pipeline of three lines: {string.Join(", ", top.Select(word => $"{word.Key} {word.Value:N0}"))}.";
 }
 
-static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> ReadAlongAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // A stream runs the same pipeline over a growing file. Its view exposes the latest counts to programs and to SQL.
     var folder = Directory.CreateTempSubdirectory("cluster-tour-");
@@ -143,7 +135,7 @@ static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToke
     return $"A stream counted the words of a text while it grew: {words.Sum(word => word.Value):N0}.";
 }
 
-static async Task TakeALockAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> TakeALockAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     var tokens = new List<long>();
     for (var i = 0; i < 2; i++)
@@ -152,19 +144,17 @@ static async Task TakeALockAsync(ClusterClient cluster, CancellationToken cancel
         tokens.Add(held.FencingToken);
     }
 
-    Console.WriteLine();
-    Console.WriteLine($"The lock 'tour', taken twice, came with the fencing tokens {tokens[0]} and {tokens[1]}: they rise for ever.");
+    return $"The lock 'tour', taken twice, came with the fencing tokens {tokens[0]} and {tokens[1]}: they rise for ever.";
 }
 
-static async Task RememberTheVisitAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> RememberTheVisitAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // A register is a value stored on a majority of the silos' disks and updated by compare-and-set. It survives restarts.
     var visits = await cluster.Registers.Get<int>("tour/visits").UpdateAsync(now => now.Value + 1, cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine($"The register tour/visits says {visits.Value} (version {visits.Version}, written through {visits.Replica}).");
+    return $"The register tour/visits says {visits.Value} (version {visits.Version}, written through {visits.Replica}).";
 }
 
-static async Task MoveMoneyAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> MoveMoneyAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // A transaction changes both registers atomically, even if a process crashes.
     var (alice, bob) = (cluster.Registers.Get<int>("tour/alice"), cluster.Registers.Get<int>("tour/bob"));
@@ -177,32 +167,33 @@ static async Task MoveMoneyAsync(ClusterClient cluster, CancellationToken cancel
             return (from.Value - 30, to.Value + 30);
         },
         cancellationToken: cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine($"A transaction moved 30 from tour/alice to tour/bob: {left} and {right}, together {left + right}.");
+    return $"A transaction moved 30 from tour/alice to tour/bob: {left} and {right}, together {left + right}.";
 }
 
-static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> BookTripsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // A saga books a flight, then a hotel and a car, and then pays. If the payment fails, it cancels every booking. The silos must have the
     // saga's class.
     if (!(await cluster.Sagas.ListKindsAsync(cancellationToken)).Any(kind => kind.Name == nameof(TripSaga)))
-        return;
+        return null;
 
     await Stock.OpenAsync(cluster, "Lisbon", 1000, 1000, 1000, cancellationToken);
-    Console.WriteLine();
+    var reports = new List<string>();
     foreach (var (traveller, budget) in new[] { ("Ada", 1000), ("Bob", 100) })
     {
         var trip = new Trip { Traveller = traveller, Destination = "Lisbon", Budget = budget };
         var saga = await cluster.Sagas.StartAsync(
             nameof(TripSaga), $"tour-{traveller}-{Guid.NewGuid().ToString("N")[..6]}", trip, cancellationToken);
         var result = await saga.WaitAsync<Trip>(cancellationToken);
-        Console.WriteLine(result.IsCompleted
+        reports.Add(result.IsCompleted
             ? $"The saga {saga.Id} booked {string.Join(", ", result.Value.Booked)} for {traveller}."
             : $"The saga {saga.Id} was compensated ({result.Failure}), which canceled its bookings.");
     }
+
+    return string.Join('\n', reports);
 }
 
-static async Task KnowPenguinsAsync(ClusterClient cluster, CancellationToken cancellationToken)
+static async Task<string?> KnowPenguinsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     // Machine learning: the silos read the table and train a forest, and then every silo serves predictions from it.
     var table = await cluster.Learning.ReadAsync(Penguins, cancellationToken: cancellationToken);
@@ -216,10 +207,8 @@ static async Task KnowPenguinsAsync(ClusterClient cluster, CancellationToken can
     await cluster.Models.PublishAsync("tour-penguins", model, cancellationToken);
     var penguin = await cluster.Models.PredictAsync(
         "tour-penguins", new { island = "Torgersen", bill_length_mm = 39.1 }, cancellationToken);
-    Console.WriteLine();
-    Console.WriteLine(
-        $"A forest of trees, trained on {train.Rows} penguins, names the species of {score.Score:P0} of {test.Rows} others. "
-        + $"For one of Torgersen with a bill of 39.1 mm it says {penguin}.");
+    return $"A forest of trees, trained on {train.Rows} penguins, names the species of {score.Score:P0} of {test.Rows} others. "
+        + $"For one of Torgersen with a bill of 39.1 mm it says {penguin}.";
 }
 
 static void WhatToTryNext()
