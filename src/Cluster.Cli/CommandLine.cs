@@ -20,56 +20,44 @@ using Cluster.Cli.Up;
 namespace Cluster.Cli;
 
 /// <summary>The whole command line: parses, runs, and turns every failure into a message and an exit code.</summary>
-internal sealed class CommandLine
+internal sealed class CommandLine(Terminal terminal)
 {
     /// <summary>Disables response files, so that an argument can begin with @.</summary>
     private static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null };
 
-    public CommandLine(Terminal terminal)
-    {
-        Terminal = terminal;
-        Root = new RootCommand("Runs a cluster on this machine, monitors and scales it, and runs jobs on it.")
-        {
-            GlobalOptions.Json,
-            GlobalOptions.Verbose,
-            GlobalOptions.Data,
-            new UpCommand(),
-            new StatusCommand(),
-            new ScaleCommand(),
-            new LogsCommand(),
-            ResourceActionCommand.Start(),
-            ResourceActionCommand.Stop(),
-            ResourceActionCommand.Restart(),
-            new DownCommand(),
-            new EnvCommand(),
-            new CertificatesCommand(),
-            new BackupCommand(),
-            new RestoreCommand(),
-            new RecoverCommand(),
-            new FilesCommand(),
-            new WordCountCommand(),
-            new JobsCommand(),
-            new JobCommand(),
-            new SqlCommand(),
-            new LearningCommand(),
-            new GraphCommand(),
-            new LockCommand(),
-            new RegisterCommand(),
-            new SagaCommand(),
-            new StreamsCommand(),
-            new MirrorCommand(),
-            new TransactionCommand(),
-            new VersionCommand(),
-        };
-        SetActions(Root);
-        foreach (var help in Root.Options.OfType<HelpOption>())
-            help.Action = new HelpWithExamples((HelpAction)help.Action!);
-    }
-
-    public Terminal Terminal { get; }
+    public Terminal Terminal { get; } = terminal;
 
     /// <summary>All commands with their options.</summary>
-    public RootCommand Root { get; }
+    public RootCommand Root => field ??= CreateRoot(
+    [
+        new UpCommand(),
+        new StatusCommand(),
+        new ScaleCommand(),
+        new LogsCommand(),
+        ResourceActionCommand.Start(),
+        ResourceActionCommand.Stop(),
+        ResourceActionCommand.Restart(),
+        new DownCommand(),
+        new EnvCommand(),
+        new CertificatesCommand(),
+        new BackupCommand(),
+        new RestoreCommand(),
+        new RecoverCommand(),
+        new FilesCommand(),
+        new WordCountCommand(),
+        new JobsCommand(),
+        new JobCommand(),
+        new SqlCommand(),
+        new LearningCommand(),
+        new GraphCommand(),
+        new LockCommand(),
+        new RegisterCommand(),
+        new SagaCommand(),
+        new StreamsCommand(),
+        new MirrorCommand(),
+        new TransactionCommand(),
+        new VersionCommand(),
+    ]);
 
     /// <summary>Connects to the silos. Tests substitute their own cluster.</summary>
     public Func<ClusterLocation, TextWriter?, CancellationToken, Task<ClusterConnection>> ConnectAsync { get; init; } =
@@ -86,7 +74,7 @@ internal sealed class CommandLine
         ParseResult? parsed = null;
         try
         {
-            parsed = Root.Parse(args, Parsing);
+            parsed = Parse(args);
             if (UsageError.Find(parsed, args) is { } wrong)
                 return errors.Report(wrong);
 
@@ -111,6 +99,36 @@ internal sealed class CommandLine
             // Report every failure as a message. Stack traces need --verbose.
             return errors.Report(e, parsed);
         }
+    }
+
+    /// <summary>Scripts call some commands in loops. Those do not wait until all others are built, unless an error needs them.</summary>
+    private ParseResult Parse(string[] args)
+    {
+        Command? frequent = args.FirstOrDefault() switch
+        {
+            "register" => new RegisterCommand(),
+            "lock" => new LockCommand(),
+            "status" => new StatusCommand(),
+            _ => null,
+        };
+        var parsed = frequent is null ? null : CreateRoot([frequent]).Parse(args, Parsing);
+        return parsed is { Errors.Count: 0 } ? parsed : Root.Parse(args, Parsing);
+    }
+
+    private RootCommand CreateRoot(Command[] commands)
+    {
+        var root = new RootCommand("Runs a cluster on this machine, monitors and scales it, and runs jobs on it.")
+        {
+            GlobalOptions.Json,
+            GlobalOptions.Verbose,
+            GlobalOptions.Data,
+        };
+        Array.ForEach(commands, root.Subcommands.Add);
+        SetActions(root);
+        foreach (var help in root.Options.OfType<HelpOption>())
+            help.Action = new HelpWithExamples((HelpAction)help.Action!);
+
+        return root;
     }
 
     private void SetActions(Command command)

@@ -6,7 +6,7 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Membership;
 
 /// <summary>The table as Orleans' voting sees it. A write that the <see cref="EvictionGuard"/> refuses fails like a lost race.</summary>
-internal sealed partial class GuardedMembershipTable(IMembershipTable table, Lazy<EvictionGuard> guard) : IMembershipTable
+internal sealed partial class GuardedMembershipTable(IMembershipTable table, Lazy<EvictionGuard> guard, JoinTurn turn) : IMembershipTable
 {
     /// <summary>
     /// Hands the guarded table to Orleans' membership manager. Replacing the table's own registration would miss a clustering provider that
@@ -25,19 +25,22 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
             return;
         }
 
+        services.AddSingleton<JoinTurn>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<JoinTurn>());
         services[services.IndexOf(manager)] = ServiceDescriptor.Singleton(manager.ServiceType, provider =>
         {
             // Orleans recognizes its development table by type. That table is hosted in a silo, not in an external store.
             var table = provider.GetRequiredService<IMembershipTable>();
+            var turn = provider.GetRequiredService<JoinTurn>();
             var guarded = table.GetType().Name == "SystemTargetBasedMembershipTable"
                 ? table
-                : new GuardedMembershipTable(table, new Lazy<EvictionGuard>(provider.GetRequiredService<EvictionGuard>));
+                : new GuardedMembershipTable(table, new(provider.GetRequiredService<EvictionGuard>), turn);
             return ActivatorUtilities.CreateInstance(provider, manager.ImplementationType!, guarded);
         });
     }
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
-        guard.Value.Allows(entry) ? table.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None) : Task.FromResult(false);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => turn.EndAfterAsync(
+        guard.Value.Allows(entry) ? table.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None) : Task.FromResult(false));
 
     public Task InitializeMembershipTable(bool tryInitTableVersion) =>
         table.InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
@@ -53,7 +56,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
     public Task<MembershipTableData> ReadAll() => table.ReadAllAsync(CancellationToken.None);
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
-        table.InsertRowAsync(entry, tableVersion, CancellationToken.None);
+        turn.EndAfterAsync(table.InsertRowAsync(entry, tableVersion, CancellationToken.None));
 
     public Task UpdateIAmAlive(MembershipEntry entry) => table.UpdateIAmAliveAsync(entry, CancellationToken.None);
 
