@@ -9,6 +9,16 @@ runs=0 # Runs of test projects that must leave a result file each.
 
 test_projects() { grep -L "<IsTestProject>false" tests/*/*.csproj | wc -l; }
 
+times=() # Of the parts that have ended.
+
+# Runs a command as a named part, whose time the report lists.
+part() {
+  local began=$SECONDS
+  echo "== $1"
+  "${@:2}"
+  times+=("$(printf '%5d s  %s' $((SECONDS - began)) "$1")")
+}
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
 # Debian packages of what the tests use beyond the .NET SDK.
@@ -99,13 +109,31 @@ find_libstdcxx() {
   fi
 }
 
+# Prints the stacks of a test that hangs.
+install_stack_tool() {
+  command -v dotnet-stack >/dev/null || dotnet tool install dotnet-stack --tool-path "$results/stack" -v:q || return 0
+  export PATH="$PATH:$results/stack"
+}
+
 build() {
-  echo "== build (warnings are errors)"
   dotnet restore .ci/All.slnx
   # One compiler for all projects: a new one for each takes twice as long.
   UseSharedCompilation=true dotnet build .ci/All.slnx --no-restore -warnaserror
+}
+
+# Builds the silo of a release, and today's programs for that release, in $results/COMMIT.
+build_release() { # COMMIT PROGRAM PROJECT...
+  local folder="$results/$1" project
+  mkdir "$folder"
+  git archive "$1" | tar -x -C "$folder"
+  git archive HEAD "$2" | tar -x -C "$folder" --exclude packages.lock.json
+  for project in src/Cluster.Node "${@:2}"; do
+    CI=false dotnet build "$folder/$project" -v:q -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
+  done
+}
+
+precompile() {
   dotnet build-server shutdown --vbcscompiler
-  echo "== precompile what silos and clients load"
   .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."
 }
 
@@ -114,6 +142,12 @@ report() {
   local passed failed skipped missing
   files() { find "$results" -name '*.trx'; }
   count() { files | xargs -r cat | grep -o '<Counters [^>]*' | grep -o " $1=\"[0-9]*" | grep -o '[0-9]*$' | awk '{ n += $1 } END { print n + 0 }'; }
+  echo "== the slowest classes, in seconds of all their tests"
+  files | xargs -r cat | sed -n 's/.*<UnitTestResult .*testName="\([^("]*\)\.[^.("]*[("].* duration="\([^"]*\)".*/\1:\2/p' |
+    awk -F: '{ took[$1] += $2 * 3600 + $3 * 60 + $4 } END { for (class in took) printf "%5d s  %s\n", took[class], class }' |
+    sort -rn | sed -n 1,30p
+  echo "== the parts"
+  printf '%s\n' "${times[@]}" "$(printf '%5d s  in all' $SECONDS)"
   passed=$(count passed)
   failed=$(($(count failed) + $(count error) + $(count timeout) + $(count aborted)))
   skipped=$(count notExecuted)

@@ -27,7 +27,7 @@ public sealed class CategoryTests(RefereedCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(9000, 300, 3)]
     [InlineData(20_000, 1500, 0.3)]
     public async Task Boosting_ManyCategories_IsWithinTwoHundredthsOfLightGbm_AndRunsInOnnxRuntime(int rows, int codes, double noise)

@@ -58,7 +58,7 @@ public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task Texts_InManyScripts_HaveTheAnswersOfScikitLearnAndOnnxRuntime()
     {
         var check = new OnnxCheck(cluster.Client, _folder.Path);

@@ -8,12 +8,16 @@ namespace Cluster;
 
 /// <summary>
 /// Runs tests in the same order in every checkout. In xUnit's own order, a failure among tests that share a cluster cannot be repeated
-/// elsewhere.
+/// elsewhere. Tests that are too long for the run are left out, unless a filter names them. They then skip, and say why.
 /// </summary>
 internal sealed class OrderByName : ITestCaseOrderer, ITestCollectionOrderer
 {
+    private static readonly bool HasFilter =
+        Environment.GetCommandLineArgs().Any(argument => argument.StartsWith("--filter", StringComparison.Ordinal));
+
     public IReadOnlyCollection<TTestCase> OrderTestCases<TTestCase>(IReadOnlyCollection<TTestCase> testCases)
-        where TTestCase : notnull, ITestCase => [.. testCases.OrderBy(test => test.TestCaseDisplayName, StringComparer.Ordinal)];
+        where TTestCase : notnull, ITestCase =>
+        [.. testCases.Where(test => HasFilter || !IsTooLong(test)).OrderBy(test => test.TestCaseDisplayName, StringComparer.Ordinal)];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : ITestCollection =>
@@ -23,4 +27,7 @@ internal sealed class OrderByName : ITestCaseOrderer, ITestCollectionOrderer
                 .OrderBy(collection => collection.TestCollectionClassName is null)
                 .ThenBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal),
         ];
+
+    private static bool IsTooLong(ITestCase test) =>
+        test.SkipReason is { } reason && (reason == LongFactAttribute.WhySkipped || reason == LongestFactAttribute.WhySkipped);
 }

@@ -15,7 +15,7 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    [LongestFact]
+    [LongFact]
     public async Task OneOfTwoSilos_WhoseMachineIsLost_IsEvicted()
     {
         await StartAsync("silo-1", "silo-2");

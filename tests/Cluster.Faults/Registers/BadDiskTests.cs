@@ -66,7 +66,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertReadAsync(Names, Old);
     }
 
-    [LongestFact]
+    [LongFact]
     public async Task OldCopy_PutBackAndAllStarted_NeverGivesAnOverwrittenValue()
     {
         await OverwriteWithoutSilo3Async(stopsInOrder: false);

@@ -29,6 +29,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     {
         var release = Environment.GetEnvironmentVariable(variable);
         Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
+        Assert.SkipWhen(isLastFirst && LongestFactAttribute.WhySkipped is not null, LongestFactAttribute.WhySkipped ?? "");
         var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
         string[] names = [.. Enumerable.Range(1, silos).Select(number => $"silo-{number}")];
         string[] order = isLastFirst ? [.. Enumerable.Reverse(names)] : names;

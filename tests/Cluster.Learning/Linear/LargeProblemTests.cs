@@ -3,7 +3,7 @@ namespace Cluster.Learning.Training;
 /// <summary>Linear models on long, wide, sparse and weighted rows.</summary>
 public sealed class LargeProblemTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData(90_000, 13, 0, 2, 1e-10)]
     [InlineData(3000, 21, 0, 3, 1e-10)]
     [InlineData(200, 701, 0, 3, 1e-4)]
@@ -19,7 +19,7 @@ public sealed class LargeProblemTests
         }
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(ClassifierLoss.Softmax, 0)]
     [InlineData(ClassifierLoss.Softmax, 50)]
     [InlineData(ClassifierLoss.SquaredHinge, 0)]
@@ -42,14 +42,14 @@ public sealed class LargeProblemTests
             new LogisticRegressionTrainer().Start,
             model => Bits.Hash(Numbers(model.Functions)))[..16]);
 
-    [Fact]
+    [LongFact]
     public void LogisticRegression_SampledRowsInAnyPartitioning_GivesTheSameBits()
     {
         var (table, start) = (Table(80_000, 12, 0, 2), new LogisticRegressionTrainer().Start());
         Assert.Equal(Numbers(Tables.Train(start, table).Functions), Numbers(Tables.Train(start, Tables.Cut(table, 64)).Functions));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(1)]
     [InlineData(1e90)]
     [InlineData(1e-90)]
@@ -75,7 +75,7 @@ public sealed class LargeProblemTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public void LogisticRegression_OrdinaryTable_SumsSecondDerivativesOnce()
     {
         var (table, passes) = (Table(16_000, 50, 0, 2), new List<TrainingStep>());
@@ -85,7 +85,7 @@ public sealed class LargeProblemTests
         Assert.InRange(passes.Count, 3, 18);
     }
 
-    [Fact]
+    [LongFact]
     public void WideProblem_ThatDoesNotConverge_Warns()
     {
         var table = Table(300, 60, 8, 3);
@@ -95,7 +95,7 @@ public sealed class LargeProblemTests
     }
 
     // The rows are separable, so the optimum hardly moves with a large C.
-    [Fact]
+    [LongFact]
     public void WideProblem_WithHardlyAnyPenalty_ReachesTheOptimumOrWarns()
     {
         var table = Table(13, 0, 3000, 2);
@@ -107,14 +107,14 @@ public sealed class LargeProblemTests
     }
 
     // The numbers are the difference between two of scikit-learn's three functions.
-    [Fact]
+    [LongFact]
     public void LogisticRegression_ThirdClassWithoutWeight_KeepsTheMultinomialPenalty()
     {
         var table = new FeatureBlock(0, [[1, 2, 3, 4, 5, 6]], [0, 0, 2, 0, 2, 1]) { Weights = [1, 1, 1, 1, 1, 0] };
         AssertNear([new([0.782188], -2.868845)], Tables.Train(new LogisticRegressionTrainer().Start(), table).Functions, 1e-5);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(1_000_000, 1, "at most 4,000,000")]
     [InlineData(50, 1e15, "Remove the outliers")]
     public void WideProblem_BeyondALimit_IsRefused(int sparse, double value, string words)

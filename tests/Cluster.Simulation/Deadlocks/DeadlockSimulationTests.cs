@@ -28,7 +28,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
         Assert.True(summary["victims over items"] > 0, summary.ToString());
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("LooksOnce", true, "in no circle")]
     [InlineData("AsksNoClient", true, "in no circle", 454)]
     [InlineData("AsksNoCoordinator", true, "in no circle")]

@@ -16,7 +16,7 @@ internal static class Seeds
     private const int TraceLinesShown = 120;
 
     /// <summary>
-    /// Returns the seeds to run: <paramref name="usual"/> in CI, and a fifth of that in a plain <c>dotnet test</c>. A count set in the
+    /// Returns the seeds to run: <paramref name="usual"/> in CI, and a tenth of that in a plain <c>dotnet test</c>. A count set in the
     /// environment is divided by <paramref name="oneIn"/>, for slow scenarios that rarely find bugs.
     /// </summary>
     public static ulong[] Chosen(int usual, int oneIn = 1)
@@ -25,7 +25,7 @@ internal static class Seeds
             return [ulong.Parse(one, CultureInfo.InvariantCulture)];
         var count = Environment.GetEnvironmentVariable(CountVariable) is { Length: > 0 } many
             ? Math.Max(1, int.Parse(many, CultureInfo.InvariantCulture) / oneIn)
-            : LongFactAttribute.WhySkipped is null ? usual : Math.Max(1, usual / 5);
+            : LongFactAttribute.WhySkipped is null ? usual : Math.Max(1, usual / 10);
         var first = Environment.GetEnvironmentVariable(FirstVariable) is { Length: > 0 } number
             ? int.Parse(number, CultureInfo.InvariantCulture)
             : 1;

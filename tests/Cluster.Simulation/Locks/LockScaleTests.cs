@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Locks;
 /// <summary>Counts what locks cost on clusters of several sizes, with the real links, shards and spread, and without faults.</summary>
 public sealed class LockScaleTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData(9)]
     [InlineData(25)]
     [InlineData(125)]
@@ -19,7 +19,7 @@ public sealed class LockScaleTests
         Assert.InRange(large.BusiestShare, 0, Math.Ceiling((double)LockShards.Count / silos) / LockShards.Count * 1.15);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(3)]
     [InlineData(9)]
     [InlineData(25)]

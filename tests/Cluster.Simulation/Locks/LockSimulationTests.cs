@@ -16,6 +16,8 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         ["a replaced activation goes on"] = 682,
         ["the client forgets that clocks drift"] = 209,
         ["a lease is taken away without a check"] = 579,
+        ["a stored lease ends without a write"] = 2571,
+        ["the note is taken for the last epoch"] = 221,
     };
 
     public static TheoryData<string> Faults => [.. PlantedFaults.All.Keys];
@@ -136,7 +138,7 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         Assert.Equal(0, summary["lost locks"]);
     }
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
     {

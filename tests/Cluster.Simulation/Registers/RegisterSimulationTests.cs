@@ -58,7 +58,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1161)]
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]
     [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 278)]
-    [InlineData(PlantedFault.AcceptsOldEpochs)]
+    [InlineData(PlantedFault.AcceptsOldEpochs, "not linearizable", 218)]
     [InlineData(PlantedFault.AnswersBeforeSync)]
     [InlineData(PlantedFault.VotesBeforeCaughtUp)]
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]

@@ -15,7 +15,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
         Assert.True(summary["deaths"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
-    [LongestTheory]
+    [LongTheory]
     [InlineData(nameof(StreamRules.RefillsTops))]
     [InlineData(nameof(StreamRules.StoresRemovedPairs))]
     [InlineData(nameof(StreamRules.ExpiresBetweenEvents))]

@@ -21,7 +21,7 @@ public sealed class ProcessSimulationTests
         Assert.True(summary["deaths"] > 0 && summary["late"] > 0 && summary["bad"] > 0, summary.ToString());
     }
 
-    [LongestTheory]
+    [LongTheory]
     [InlineData(nameof(StreamRules.FiresTimersFirst))]
     [InlineData(nameof(StreamRules.RestoresTimers))]
     [InlineData(nameof(StreamRules.StoresFiredTimers))]

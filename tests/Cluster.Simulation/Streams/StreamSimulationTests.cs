@@ -18,7 +18,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
         Assert.True(summary["deaths"] > 0 && summary["recoveries"] > 0 && summary["late"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
-    [LongestTheory]
+    [LongTheory]
     [InlineData("reads on before alignment")]
     [InlineData("publishes before the commit", 68)]
     [InlineData("takes what belongs to an earlier run", 13)]

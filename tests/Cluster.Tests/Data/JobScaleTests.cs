@@ -22,7 +22,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         _folder.Dispose();
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(0, null, 1, 2)]
     [InlineData(1000, null, 1, 2)]
     [InlineData(1001, null, 2, 4)]
@@ -44,7 +44,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         Assert.Equal((usedSilos, reduces), (opened.Count, (await job.GetStatusAsync(Token)).Stages[2].Total));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Job_SubmittedAgainAfterItsIndexWriteFailed_Runs()
     {
         var options = new WordCountOptions { Paths = [Numbers(10)] };
@@ -57,7 +57,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         await Eventually.TrueAsync(async () => (await job.GetStatusAsync(Token)).State == JobState.Succeeded, "the job succeeds");
     }
 
-    [Fact]
+    [LongFact]
     public async Task SmallJob_WhoseSiloFailsItsMap_MakesTheSecondAttemptElsewhere()
     {
         GrainId? broken = null;
@@ -78,7 +78,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
             task.Attempt.Task.Stage == TaskStage.Map ? task with { State = TaskState.Failed, Error = "The disk is full." } : task;
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(100)]
     [InlineData(200_000)]
     public async Task WordCount_WithoutAFile_SendsOnlyTheTopByCount(int words)
@@ -97,7 +97,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         Assert.InRange(sent.Count, 4, 4 + (words / 1000));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]

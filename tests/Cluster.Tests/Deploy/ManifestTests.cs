@@ -20,15 +20,15 @@ public sealed class ManifestTests
             .Select(file => Path.GetRelativePath(Folder, file)),
     ];
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Files))]
     public void Manifest_HasKnownFieldsOnly(string file) => Assert.NotEmpty(Load(File.ReadAllText(Path.Combine(Folder, file))));
 
-    [Fact]
+    [LongFact]
     public void Manifest_WithAnUnknownField_IsRefused() =>
         Assert.ThrowsAny<Exception>(() => Load("{ apiVersion: v1, kind: Service, metadata: { name: silo }, spec: { clusterIp: None } }"));
 
-    [Theory]
+    [LongTheory]
     [InlineData("compose.yaml")]
     [InlineData("deploy/kubernetes/silo.yaml")]
     [InlineData("docs/operations/deployment.md")]
@@ -40,7 +40,7 @@ public sealed class ManifestTests
         Assert.Matches($@"Cluster__Files__{nameof(Cluster.Silo.ClusterFilesOptions.WritableFolders)}__0\b.*/files/out\b", text);
     }
 
-    [Fact]
+    [LongFact]
     public void Silo_UsesSecretsThatCertificatesAndDocsName_AndRunsAsTheUserOfTheImage()
     {
         var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
@@ -64,7 +64,7 @@ public sealed class ManifestTests
     }
 
     /// <summary>A query has four kinds of temporary files: spilled data, converted files, its slice of a file, exchanged rows.</summary>
-    [Fact]
+    [LongFact]
     public void Silo_WithAllItsQueriesAtTheirLimits_StaysWithinItsTemporaryVolume()
     {
         var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
@@ -80,7 +80,7 @@ public sealed class ManifestTests
             silo.Containers[0].Resources.Requests["ephemeral-storage"].ToInt64());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Folder_BuiltByKustomize_LeavesTheNumberOfSilosToTheAutoscaler()
     {
         Process kubectl;

@@ -101,7 +101,7 @@ public sealed class ClusterLockTests(LockCluster cluster)
         Assert.Contains("withdrawn", failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task HeldLock_ForLongerThanItsLease_IsRenewed()
     {
         var (holder, other) = (cluster.NewClient(), cluster.NewClient());

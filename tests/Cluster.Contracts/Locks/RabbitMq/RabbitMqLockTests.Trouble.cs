@@ -101,7 +101,7 @@ public sealed partial class RabbitMqLockTests
     }
 
     /// <summary>A queue hangs when it has no quorum. The broker then stops reading from any channel that published to it.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task Acquire_QueueOfAnotherLockHangs_IsNotBlocked()
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = true });

@@ -5,13 +5,13 @@ public sealed class RegisterScaleTests(ITestOutputHelper output)
 {
     private const double MaxGrowth = 1.25;
 
-    [Fact]
+    [LongFact]
     public Task StrongOperations_OnNineSilos_CostWhatTheyDoOnThree() => AssertFlatAsync(9);
 
-    [LongFact]
+    [LongestFact]
     public Task StrongOperations_OnManySilos_CostWhatTheyDoOnThree() => AssertFlatAsync(25, 125);
 
-    [Fact]
+    [LongFact]
     public async Task StrongOperations_OnNineSilosPlacedByRank_NeedMoreMessages()
     {
         foreach (var (small, large) in (await MeasureAsync(3, byRank: true)).Zip(await MeasureAsync(9, byRank: true)))

@@ -129,7 +129,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         Assert.Equal(1, appended.Total);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("de-DE", "decimal.Parse DateTime.Parse interpolated DateTime.ToString")]
     [InlineData("tr-TR", "decimal.Parse DateTime.Parse interpolated DateTime.ToString string.ToUpper")]
     [InlineData("en-US", "DateTime.ToString")]
@@ -161,7 +161,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 
 #pragma warning disable CA1305 // The functions leave the culture out on purpose.
-    [Fact]
+    [LongFact]
     public async Task Functions_UnderAnotherCulture_HaveTheInvariantOne_AndTheJobWarns()
     {
         CultureInfo.CurrentCulture = new("de-DE");

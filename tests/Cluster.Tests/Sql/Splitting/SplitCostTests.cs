@@ -11,7 +11,7 @@ namespace Cluster.Tests.Sql.Splitting;
 [Collection(nameof(SplittingCluster))]
 public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluster)
 {
-    [Theory]
+    [LongTheory]
     [InlineData("trips/0.parquet", false, true)]
     [InlineData("trips", false, false)]
     [InlineData("trips", true, true)]
@@ -24,7 +24,7 @@ public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluste
         Assert.True(isSplit == (split is not null), obstacle);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(63, 2, null, 1)]
     [InlineData(100, 2, null, 6)]
     [InlineData(500, 32, null, 1)]
@@ -39,7 +39,7 @@ public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluste
         Assert.Equal(silos, SplitChooser.SharingFor(mebibytes << 20, 125, 1, options)?.Silos ?? 1);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("count(*)", 0, 0)]
     [InlineData("sum(delay)", 0.01, 0.2)]
     [InlineData("*", 1, 1)]
@@ -50,7 +50,7 @@ public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluste
         Assert.InRange(PartitionedTable.UsedOf(query) / PartitionedTable.TotalOf(query), min, max);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("a.delay > 0", true, 0, true)]
     [InlineData("a.delay > 0", false, 0, false)]
     [InlineData("a.delay > 0", true, 1 << 20, false)]
@@ -65,7 +65,7 @@ public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluste
         Assert.Equal(isExchanged, split?.SharedSteps.Count == 2);
     }
 
-    [Fact]
+    [LongFact]
     public void EqualFiles_MakeOnePartForEachSilo()
     {
         var table = new TableFiles("read_parquet", ["*"], [.. Enumerable.Range(0, 20).Select(i => new InputFile($"{i}", 1000))]);

@@ -24,7 +24,7 @@ public sealed class BusyListingTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Listings_AtTheSameTime_DescribeAViewOnce()
     {
         var before = await CountQueriesAsync();

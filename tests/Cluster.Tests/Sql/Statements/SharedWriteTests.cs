@@ -34,7 +34,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         ? Directory.GetFiles(folder, "*.parquet", SearchOption.AllDirectories)
         : [];
 
-    [Theory]
+    [LongTheory]
     [InlineData(Load, 8)]
     [InlineData("CREATE TABLE # AS SELECT id, id, id + 1, version::VARCHAR AS v, [id::HUGEINT] AS list FROM @", 2)]
     [InlineData("CREATE TABLE # (a, b) AS SELECT id // 2, sum(id) FROM @ GROUP BY 1", 2)]
@@ -49,7 +49,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal(files, DataFiles.Length);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Files_OfUnequalLength_GiveEachPartHalfOfTheRows()
     {
         var folder = Path.Combine(_cluster.StoreFolder, _name);
@@ -64,7 +64,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     /// <summary>The long value spans the middle of the file.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData(1, true)]
     [InlineData(150_000, false)]
     public async Task Quotes_BeyondTheSample_AreDividedOnlyBetweenRows(int lines, bool isShared)
@@ -77,7 +77,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal((Rows + 2, isShared), (result.Rows, IsShared(result)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Insert_ByParts_ConvertsAndWarnsLikeOneSilo()
     {
         const string Columns = "(note TEXT, id INT NOT NULL, p TEXT, version TEXT, amount DECIMAL(9,2), absent DATE) PARTITIONED BY (p)";
@@ -91,7 +91,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal("1.10,1.13; 1.10,1.13", await RowsAsync("SELECT version, amount FROM # WHERE id = 1"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("csv", "", "true", true)]
     [InlineData("csv", "", "id > 20000", true)]
     [InlineData("csv", "(HEADER false)", "id > 20000", true)]
@@ -110,7 +110,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
             await File.ReadAllBytesAsync($"{_input}.b.{format}", Token), await File.ReadAllBytesAsync($"{_input}.a.{format}", Token));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("true")]
     [InlineData("id > 20000")]
     public async Task Copy_ToParquet_HasTheRowsInOrder(string filter)
@@ -124,7 +124,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal("999", await RowsAsync($"SELECT count(*) FROM '{_input}.parquet' WHERE p = 'a/b' AND id > 20000"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Value_ThatWidensAColumnInTheLastPart_WidensTheTable()
     {
         await File.AppendAllTextAsync(_input, "0.5,NULL,1,1,x\n", Token);
@@ -134,7 +134,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal($"{Rows + 1},0.5", await RowsAsync("SELECT count(*), sum(id % 1) FROM #"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Row_ThatFailsTheLastPart_GivesTheErrorOfOneSilo()
     {
         await File.AppendAllTextAsync(_input, "1,2,3,4,5,6,7\n", Token);
@@ -146,7 +146,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Null(await _cluster.FindAsync(_name));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Part_ThatIsLostAfterItsUpload_AddsNoRowsOrFiles()
     {
         var ended = 0;
@@ -165,7 +165,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal((4, 8), (ended, DataFiles.Length));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("older silo", "its parts gave no answer")]
     [InlineData("other store", "the store main is not the same on all silos")]
     [InlineData("read-only store", "is read-only")]
@@ -189,7 +189,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal($"{Rows},{Rows}", await RowsAsync("SELECT count(*), count(DISTINCT id) FROM #"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("CREATE TABLE # AS FROM '#.csv'", "9")]
     [InlineData("CREATE TABLE # AS FROM '#.csv'", "99")]
     [InlineData("CREATE TABLE # AS SELECT b.v FROM '#.csv' a FULL JOIN '#.csv' b ON a.id = b.id", "9")]
@@ -220,7 +220,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Contains("has changed, or is not the same on all silos", (written?.Plan ?? sum.Plan)!.Reason, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Part_ThatFindsMoreFiles_LeavesTheWriteToOneSilo()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_cluster.StoreFolder, _name)).FullName;
@@ -236,7 +236,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Contains($"{_name} has changed, or is not the same on all silos", result.Plan!.Reason, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Statement_CanceledAfterItsParts_LeavesNoTableAndNoFiles()
     {
         var grain = _cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
@@ -250,7 +250,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Null(await _cluster.FindAsync(_name));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Partition_ThatIsLarge_GetsFilesOfBoundedSize()
     {
         await RunAsync("CREATE TABLE # PARTITIONED BY (p) AS SELECT range AS n, hash(n)::DOUBLE AS x, n < 9 AS p FROM range(800000)");

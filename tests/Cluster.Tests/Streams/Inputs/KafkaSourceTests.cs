@@ -15,7 +15,7 @@ public sealed class KafkaSourceTests : IDisposable
 
     public void Dispose() => _kafka.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task Message_ThatDoesNotParse_IsBad_AndCanBePassed()
     {
         foreach (var value in new[] { """{"shop":"a","price":1}""", "oops", null, """{"shop":"b","price":2}""" })
@@ -32,7 +32,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal(["a", "b"], _events.Select(sale => sale.Shop));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Message_OfASchemaRegistry_IsReadIfItIsJson()
     {
         await _kafka.ProduceAllAsync("sales", 0, $"\0\0\0\0\a{Sale("a")}", "\0\0\0\0\a\u0002b");
@@ -44,7 +44,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Contains("Avro", reader.Bad!.Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Topic_RecreatedWhileItIsRead_IsAGap()
     {
         var time = new FakeTimeProvider();
@@ -76,7 +76,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal("abcdecdecde", string.Concat(_events.Select(sale => sale.Shop)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Position_OfAnEarlierRelease_GoesOn_AndStaysANumber()
     {
         await _kafka.ProduceAllAsync("sales", 0, Sale("a"), Sale("b"));
@@ -86,7 +86,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal(("b", "2"), (Assert.Single(_events).Shop, position));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("OAUTHBEARER")]
     [InlineData("AWS_MSK_IAM")]
     public void Login_ThatNeedsACallback_IsRefused(string mechanism) => Assert.Contains(
@@ -148,7 +148,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Contains(_kafka.Address, error.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Group_ThatIsNotAuthorized_IsNamed()
     {
         // A real broker refuses every time. The client may drop its first connection before it has read the answer, and ask again.
@@ -160,7 +160,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Contains("group cluster-streams", error.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Topic_ThatIsMisspelt_IsNamed_AndNotCreated()
     {
         var error = await Assert.ThrowsAsync<ClusterException>(() => Source("slaes").FindPartsAsync(Ended).AsTask());

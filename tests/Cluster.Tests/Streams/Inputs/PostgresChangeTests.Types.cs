@@ -23,7 +23,7 @@ public sealed partial class PostgresChangeTests
         Done,
     }
 
-    [Fact]
+    [LongFact]
     public async Task NestedValues_AreReadByBothSources_AndWrittenBackUnchanged()
     {
         await RunAsync($$"""
@@ -111,7 +111,7 @@ public sealed partial class PostgresChangeTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public void JsonFields_OfNestedRecords_SayWhichAreRequired()
     {
         var documents = new PostgresType("jsonb[]", 'A', new("jsonb", 'U', null, [], []), [], []);

@@ -21,7 +21,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
 
     private readonly string _table = $"t{Guid.NewGuid():N}";
 
-    [Fact]
+    [LongFact]
     public async Task Changes_FollowTheSnapshot_WithWholeRows()
     {
         await using var run = await StartAsync($"{Plain} ALTER TABLE # ALTER name SET STORAGE EXTERNAL");
@@ -41,7 +41,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         Assert.Same(run.Changes[0], Assert.Single(run.Changes, change => change.Time == DateTime.MinValue));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Values_AreTheSame_InTheSnapshotAndInTheLog()
     {
         await RunAsync($$"""
@@ -336,7 +336,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         await AssertEqualsTableAsync(run);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("postgres://me:secret@127.0.0.1/shop")]
     [InlineData("postgres://me:secret@127.0.0.1/shop?sslmode=require")]
     [InlineData("Password=a;secret;Host=127.0.0.1")]
@@ -362,7 +362,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         await AssertGapAsync(run, "invalidated");
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("ALTER TABLE # REPLICA IDENTITY DEFAULT", "REPLICA IDENTITY FULL")]
     [InlineData("ALTER TABLE # DROP CONSTRAINT #_pkey", "no primary key")]
     [InlineData("ALTER TABLE # SET UNLOGGED", "SET LOGGED")]

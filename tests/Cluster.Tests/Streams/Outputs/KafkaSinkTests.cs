@@ -28,7 +28,7 @@ public sealed class KafkaSinkTests : IDisposable
         Assert.Equal(partition, Assert.Single(_kafka.Read("wide")).Partition.Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Topic_ThatIsMisspelt_IsNamed_AndNotCreated()
     {
         await using var sink = Sink("ntoes");
@@ -37,7 +37,7 @@ public sealed class KafkaSinkTests : IDisposable
         Assert.Equal(2, _kafka.Describe().Topics.Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_TooLarge_IsRefusedBeforeAnythingIsSent_AndTheOthersKeepTheirIds()
     {
         await using var sink = Sink("notes", format: 0);
@@ -51,7 +51,7 @@ public sealed class KafkaSinkTests : IDisposable
         Assert.Equal([$"{Guid.Empty:N}.0.7.0", $"{Guid.Empty:N}.0.7.2"], _kafka.Read("notes").Select(IdOf));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Ids_OfAnEpochRepeatedWithFewerItems_AreTheSame()
     {
         await using var first = Sink("notes");
