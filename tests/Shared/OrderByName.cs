@@ -28,6 +28,8 @@ internal sealed class OrderByName : ITestCaseOrderer, ITestCollectionOrderer
                 .ThenBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal),
         ];
 
-    private static bool IsTooLong(ITestCase test) =>
-        test.SkipReason is { } reason && (reason == LongFactAttribute.WhySkipped || reason == LongestFactAttribute.WhySkipped);
+    /// <summary>A class that inherits its tests has the trait instead of their attributes.</summary>
+    private static bool IsTooLong(ITestCase test) => test.SkipReason is { } reason
+        ? reason == LongFactAttribute.WhySkipped || reason == LongestFactAttribute.WhySkipped
+        : LongFactAttribute.WhySkipped is not null && test.Traits.ContainsKey("length");
 }

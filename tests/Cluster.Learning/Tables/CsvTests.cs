@@ -7,7 +7,7 @@ public sealed class CsvTests
 {
     private const string Plain = "height,weight,kind\n1.5,20,cat\n2.25,30,dog\n3,41.5,cat\n";
 
-    [Theory]
+    [LongTheory]
     [InlineData(Plain)]
     [InlineData("height;weight;kind\r\n1,5;20;cat\r\n2,25;30;dog\r\n3;41,5;cat\r\n")]
     [InlineData("height\tweight\tkind\n1.5\t20\tcat\n2.25\t30\tdog\n3\t41.5\tcat")]
@@ -26,7 +26,7 @@ public sealed class CsvTests
         Assert.Equal(["cat", "dog"], table.Columns[2].Categories);
     }
 
-    [Fact]
+    [LongFact]
     public void Fields_WithLineBreaksQuotesAndSeparators_AreKept()
     {
         var table = Read("name,n\n\"a\nb\",1\n\"say \"\"hi\"\"\",2\n\"x, y\",3\n5\" pipe,4\n\"open\" end,5\n");
@@ -34,7 +34,7 @@ public sealed class CsvTests
         Assert.Equal([1, 2, 3, 4, 5], table.Values[1]);
     }
 
-    [Fact]
+    [LongFact]
     public void Cut_AnySize_GivesTheSameRows()
     {
         var random = new MersenneTwister(3);
@@ -54,7 +54,7 @@ public sealed class CsvTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public void MissingValues_AreNoNumbers()
     {
         var table = Read("a,b,c\n1,NA,x\n,2,?\nNaN,3,y\nunknown,4,y\n", new CsvSettings(Missing: ["unknown"]));
@@ -64,7 +64,7 @@ public sealed class CsvTests
         Assert.Equal([3, 1, 1], table.Columns.Select(column => column.Missing));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("1,2\n3,4\n5,6\n", "1,2", 3)]
     [InlineData("5.1,a\n4.9,b\n4.7,b\n", "1,2", 3)]
     [InlineData("x,y\na,b\nc,d\n", "x,y", 2)]
@@ -80,7 +80,7 @@ public sealed class CsvTests
         Assert.Equal(rows, table.Values[0].Length);
     }
 
-    [Fact]
+    [LongFact]
     public void Columns_ThatHoldNoValues_AreDetected()
     {
         var names = string.Concat(Enumerable.Range(0, 1200).Select(row => $"{row},n{row},,{row % 3}\n"));
@@ -90,7 +90,7 @@ public sealed class CsvTests
             table.Columns.Select(column => column.Kind));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("a;b\n1,234;5\n2,345;6\n", "'1,234' in line 2")]
     [InlineData("a,b\n1,2\n1,2,3\n", "Line 3 of table.csv has 3 fields; the table has 2 columns")]
     [InlineData("a,b,c\n1,2,3\n4,5,6\nSource: the zoo\n", "Line 4 of table.csv has 1 field")]
@@ -100,7 +100,7 @@ public sealed class CsvTests
     public void Fault_OfTheFile_IsNamedWithItsLine(string text, string message) =>
         Assert.Contains(message, Assert.Throws<TableException>(() => Read(text)).Message);
 
-    [Theory]
+    [LongTheory]
     [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "The last row of table.csv (line 4) looks like a row of totals")]
     [InlineData("a,b,c\n1,2,3\n4,5\n6,7,8\n", "Line 3 of table.csv has 2 fields")]
     [InlineData("a,b\n1,$5\n2,€5\n", "'€5' in line 3 of table.csv, whose unit differs")]
@@ -117,7 +117,7 @@ public sealed class CsvTests
         Assert.Contains(warning, Assert.Single(warnings));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("Staff,\nname,age\nAda,31\n")]
     [InlineData("Staff,\n,\nname,city\nAda,Oslo\n")]
     [InlineData("Staff\nname,city\nAda,Oslo\n")]
@@ -129,7 +129,7 @@ public sealed class CsvTests
         Assert.Empty(warnings);
     }
 
-    [Fact]
+    [LongFact]
     public void Text_ThatIsNotUtf8_GetsAWarning()
     {
         var (text, warnings) = (new MemoryStream(Encoding.Latin1.GetBytes("Oslo,1\nKöln,2\n")), new List<string>());
@@ -138,14 +138,14 @@ public sealed class CsvTests
         Assert.StartsWith("Line 2 of table.csv is not UTF-8", Assert.Single(warnings));
     }
 
-    [Fact]
+    [LongFact]
     public void Categories_ThatAreNearlyAllDifferent_GetAWarning()
     {
         var text = "weight,kind\n" + string.Concat(Enumerable.Range(0, 30).Select(row => $"{row} kg,k{row % 3}\n"));
         Assert.Equal([true, false], Read(text).Columns.Select(column => column.Warning is not null));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("12%", 0.12)]
     [InlineData(" -$5 ", -5.0)]
     [InlineData("1970-01-02T12:00:00+06:00", 1.25)]
@@ -156,7 +156,7 @@ public sealed class CsvTests
     public void SingleValue_IsReadUnlessItHasTwoMeanings(string text, double? expected) =>
         Assert.Equal(expected, FeatureText.TryNumber(text, out var number) ? number : null);
 
-    [Theory]
+    [LongTheory]
     [InlineData("true", 0)]
     [InlineData("1067.0", 1)]
     [InlineData("07", 3)]
@@ -166,7 +166,7 @@ public sealed class CsvTests
     public void Category_IsFoundByWhatItMeans(string text, int index) =>
         Assert.Equal(index, new CategoryMatch(["True", "01067", "007", "07", "9007199254740993", "1.1"]).IndexOf(text));
 
-    [Fact]
+    [LongFact]
     public void Text_AmongManyNumbers_IsNamed()
     {
         var text = "a,b\n" + string.Concat(Enumerable.Range(0, 100).Select(row => row == 50 ? "oops,1\n" : $"{row},1\n"));
@@ -179,7 +179,7 @@ public sealed class CsvTests
         Assert.Equal(SourceColumnKind.Category, Read("floor,b\n1,1\n1,1\n2,1\n2B,1\n3,1\n").Columns[0].Kind);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("1.5", false, 1.5)]
     [InlineData("-1e-3", false, -0.001)]
     [InlineData("1,234,567.5", false, 1234567.5)]

@@ -172,7 +172,7 @@ public sealed class WorldTests
     [Fact]
     public void Seeds_WhenOneFails_ReportsItAndHowToRunItAlone()
     {
-        var failure = Assert.Throws<SimulationFailedException>(() => Seeds.Run(100, world =>
+        var failure = Assert.Throws<SimulationFailedException>(() => Seeds.Run(200, world =>
         {
             world.Trace($"seed {world.Seed} begins");
             return world.Seed == 17 ? throw new SimulationFailedException("it broke") : new SeedSummary();

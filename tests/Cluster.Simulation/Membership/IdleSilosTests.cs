@@ -13,7 +13,7 @@ public sealed class IdleSilosTests
 
     public static TheoryData<int> Sizes => [3, 4, 9, 25, 125];
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Sizes))]
     public void Pings_OfCalmSilos_AreTwoARound_AndReachEveryPeer(int count)
     {

@@ -81,7 +81,7 @@ public sealed class ListAppendCheckerTests
     }
 
     /// <summary>Compares the checker with a brute-force search for an order that respects real time and explains every read.</summary>
-    [Fact]
+    [LongFact]
     public void Checker_OnSmallHistories_AgreesWithTryingEveryOrder()
     {
         var (accepted, rejected) = (0, 0);

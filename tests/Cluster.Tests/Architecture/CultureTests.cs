@@ -12,14 +12,14 @@ public sealed class CultureTests
     private static readonly string[] Orderings =
         ["Order", "OrderDescending", "OrderBy", "OrderByDescending", "ThenBy", "ThenByDescending", "MinBy", "MaxBy", "Sort"];
 
-    [Fact]
+    [LongFact]
     public void Tests_HaveNamedCultures() => Assert.Equal("1,5", 1.5.ToString(CultureInfo.GetCultureInfo("de-DE")));
 
-    [Fact]
+    [LongFact]
     public void Libraries_InterpolateWithTheInvariantCulture() => Assert.Empty(CallersOf(called =>
         called is { Name: "ToStringAndClear", DeclaringType.Scope: AssemblyNameReference }, except: "System.Runtime.CompilerServices"));
 
-    [Fact]
+    [LongFact]
     public void Libraries_OrderStringsWithAComparer() => Assert.Empty(CallersOf(called =>
         called is GenericInstanceMethod ordering && Orderings.Contains(ordering.Name) && IsOrHasString(ordering.GenericArguments[^1])
         && !ordering.Parameters[^1].ParameterType.Name.Contains("Compar", StringComparison.Ordinal)));

@@ -16,7 +16,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [Theory]
+    [LongTheory]
     [InlineData("edge-whitespace.txt", WordDefinition.Ascii)]
     [InlineData("edge-whitespace.txt", WordDefinition.Unicode)]
     [InlineData("devils-dictionary.txt", WordDefinition.Space)]
@@ -38,7 +38,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.NotEmpty(run.Document.GetProperty("silos").EnumerateArray());
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_Plain_ShowsProgressOnStderrAndTheResultOnStdout()
     {
         var text = Golden.PathOf("austen-emma.txt");
@@ -55,7 +55,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("\t", File.ReadLines(written).First());
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_ToANameInJson_WritesJson()
     {
         var run = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--out", "counts.json", "--json");
@@ -66,7 +66,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Equal(run.Document.GetProperty("result").GetProperty("distinct").GetInt64(), written.RootElement.GetArrayLength());
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_OfTextInALegacyEncoding_Warns_UntilItIsNamed()
     {
         await File.WriteAllBytesAsync(
@@ -86,7 +86,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("The encoding 'klingon' is not known", unknown.Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_WithAFileOfStopWords_ReadsMarkedEncodings_AndRefusesOthers()
     {
         var text = Path.Combine(_appHost.Folder, "text.txt");
@@ -103,7 +103,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("is not valid UTF-8", legacy.Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_OfAGlobThatMatchesNothing_IsExitCode1WithTheJobsError()
     {
         var run = await RunAsync("wordcount", "*.nope", "--json");
@@ -113,7 +113,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("*.nope", run.ErrorDetail.GetProperty("message").GetString());
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_Cancelled_CancelsTheJobAndLeavesNoFile()
     {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -137,7 +137,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Equal(JobState.Cancelled, (await cluster.Data.Get(id).GetStatusAsync(TestContext.Current.CancellationToken)).State);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_CancelledWhileItStarts_LeavesNoJobRunning()
     {
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -158,7 +158,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.All(await cluster.Data.ListAsync(cancellationToken: TestContext.Current.CancellationToken), job => Assert.True(job.IsFinal));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Jobs_Listed_ShowTheNewJobAndItsDetails()
     {
         var started = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--no-wait");
@@ -178,7 +178,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("sha256", shown.Output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Jobs_Rerun_RunTheSameAsAnotherJob()
     {
         var first = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--words", "unicode", "--json");
@@ -192,7 +192,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
             again.Document.GetProperty("result").GetProperty("sha256").GetString());
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("show")]
     [InlineData("cancel")]
     [InlineData("rerun")]
@@ -204,7 +204,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         Assert.Contains("0123456789abcdef", run.Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Jobs_CancelledAfterItsEnd_StaysAsItIs()
     {
         var started = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--no-wait");

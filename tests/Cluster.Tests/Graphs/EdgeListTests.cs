@@ -10,7 +10,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [LongTheory]
     [InlineData("1  2\n2  3\n4  5\n", "1,1 2,1 3,1 4,4 5,4", null)]
     [InlineData("   1   2\n   2   3\n  10  11\n", "1,1 2,1 3,1 10,10 11,10", null)]
     [InlineData("1 2 \n2\t3\n 4  5\n", "1,1 2,1 3,1 4,4 5,4", null)]
@@ -44,7 +44,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
         Assert.All(graph.Warnings, found => Assert.Contains(warning!, found));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("% sym unweighted\n% 2 3 3\n1 2\n2 3\n", null, "1,2 2,1 3,0")]
     [InlineData("% sym posweighted\n% 3 4 4\n1 2  4\n2 3  1\n3 4  2\n", "3", "1,5 2,1 3,0 4,2")]
     [InlineData("% asym unweighted\n1\t3\n3\t2\n", null, "1, 2,1 3,0")]
@@ -59,7 +59,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
         Assert.Equal(text.Contains("% sym"), graph.Warnings.Any(warning => warning.Contains("--undirected")));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(Matrix + "array real general\n2 2\n1\n2\n3\n4\n", "'matrix array real general'")]
     [InlineData(Matrix + "coordinate real skew-symmetric\n2 2 1\n2 1 5\n", "general or symmetric")]
     [InlineData(Matrix + "coordinate pattern general\n1 2\n", "rows, columns and entries")]
@@ -71,7 +71,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
     public async Task File_ThatCannotBeReadAsDeclared_IsRefused(string text, string message) =>
         Assert.Contains(message, (await Assert.ThrowsAsync<GraphFailedException>(() => cluster.ReadAsync(text))).Message);
 
-    [Fact]
+    [LongFact]
     public async Task Files_ThatDeclareDifferentKinds_AreRefused()
     {
         cluster.Folder.Write("kinds/out.a", "% sym unweighted\n1 2\n");

@@ -16,19 +16,19 @@ public sealed class DeactivationTests(StreamSilos silos)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public Task UnknownStream_AskedByManyAtOnce_AnswersAll() => AssertUnknownAsync<IStreamGrain, StreamStatus>(
         stream => stream.GetStatusAsync(Token));
 
-    [Fact]
+    [LongFact]
     public Task UnknownJob_AskedByManyAtOnce_AnswersAll() => AssertUnknownAsync<IJobGrain, JobStatus>(
         job => job.GetStatusAsync(TimeSpan.Zero, Token));
 
-    [Fact]
+    [LongFact]
     public Task UnknownSaga_AskedByManyAtOnce_AnswersAll() => AssertUnknownAsync<ISagaGrain, SagaStatus>(
         saga => saga.GetStatusAsync(null, TimeSpan.Zero, Token));
 
-    [Fact]
+    [LongFact]
     public async Task ModelPiece_ReadByManyAtOnce_AnswersAll()
     {
         var piece = _grains.GetGrain<IModelPieceGrain>(_name);

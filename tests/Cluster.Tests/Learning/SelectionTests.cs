@@ -11,7 +11,7 @@ public sealed class SelectionTests(SharedLearningCluster shared)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task CrossValidate_HasScikitLearnsScores()
     {
         await AssertAsync("wine", new DecisionTreeClassifier { RandomState = 42 }, 5, "wine_tree_5");
@@ -26,7 +26,7 @@ public sealed class SelectionTests(SharedLearningCluster shared)
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task GridSearch_FindsScikitLearnsBest_AndTrainsItOnAllRows()
     {
         var table = await ReadAsync("breast_cancer");
@@ -42,7 +42,7 @@ public sealed class SelectionTests(SharedLearningCluster shared)
         Assert.Equal(golden.GetProperty("test").GetDouble(), (await found.Model.ScoreAsync(table, Token)).Score, 1e-12);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Settings_ThatDoNotExist_AreRefusedAtOnce()
     {
         var search = new GridSearch(new Pipeline(new SimpleImputer(), new SVC()));

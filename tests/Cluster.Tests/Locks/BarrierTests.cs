@@ -10,7 +10,7 @@ public sealed class BarrierTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task SignalAndWaitAsync_OverManyPhases_KeepsParticipantsInStep()
     {
         const int Count = 4;
@@ -31,7 +31,7 @@ public sealed class BarrierTests(LockCluster cluster)
             "nothing is left of the participants' locks");
     }
 
-    [Fact]
+    [LongFact]
     public async Task SignalAndWaitAsync_TimedOutOrCancelled_CountsAsNotReached_AndCanBeTriedAgain()
     {
         var (a, b) = (await JoinAsync("retry", 2), await JoinAsync("retry", 2));
@@ -46,7 +46,7 @@ public sealed class BarrierTests(LockCluster cluster)
         await b.DisposeAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task SignalAndWaitAsync_OfTheLast_WithNoTime_EndsThePhase()
     {
         await using var a = await JoinAsync("last", 2);
@@ -58,7 +58,7 @@ public sealed class BarrierTests(LockCluster cluster)
         Assert.Equal(b.Phase, await waits);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ParticipantThatIsLost_BreaksTheBarrier_WhichIsWholeAgainWhenTheOthersHaveLeft()
     {
         var silent = cluster.NewClient();
@@ -79,7 +79,7 @@ public sealed class BarrierTests(LockCluster cluster)
         await alone.SignalAndWaitAsync(LockCluster.MaxWait, Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ParticipantThatLeaves_MakesRoomForAnother_AndWhoWaitsGoesOnWaiting()
     {
         var (a, b) = (await JoinAsync("leaving", 2), await JoinAsync("leaving", 2));
@@ -97,7 +97,7 @@ public sealed class BarrierTests(LockCluster cluster)
         await c.DisposeAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task ResetAsync_PutsAllParticipantsOut()
     {
         var barrier = cluster.NewClient().Barrier("reset", 2);
@@ -109,7 +109,7 @@ public sealed class BarrierTests(LockCluster cluster)
         Assert.Contains("reset", broken.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void Record_WithRepeatedAndLateCalls_PassesAPhaseOnlyWhenAllHaveReachedIt() =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[0, 3], Gen.Int[0, 2], Gen.Int[0, 2]).Array[1, 60].Sample(steps =>
         {
@@ -156,7 +156,7 @@ public sealed class BarrierTests(LockCluster cluster)
             }
         });
 
-    [Fact]
+    [LongFact]
     public void Record_SignalThatComesAfterItWasWithdrawn_DoesNotCount()
     {
         var (a, b) = (Guid.NewGuid(), Guid.NewGuid());
@@ -171,7 +171,7 @@ public sealed class BarrierTests(LockCluster cluster)
         Assert.Equal(1, barrier.Phase);
     }
 
-    [Fact]
+    [LongFact]
     public void Record_LostParticipantWhoseLossIsReportedTwice_BreaksOnce()
     {
         var (a, b) = (Guid.NewGuid(), Guid.NewGuid());

@@ -11,7 +11,7 @@ namespace Cluster.Tests.Locks;
 
 public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockCluster>
 {
-    [Fact]
+    [LongFact]
     public void Timestamp_IsTheTimeSinceTheMachineStarted()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Reads /proc/uptime, which counts the time for which the machine was suspended.");
@@ -35,7 +35,7 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
                 $"*.{nameof(Timestamp_IsTheTimeSinceTheMachineStarted)}"));
     }
 
-    [Fact]
+    [LongFact]
     public void Leases_AreJudgedByThisClock_ByClientsAndSilos()
     {
         using var folder = new TemporaryFolder();
@@ -49,7 +49,7 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
         Assert.Same(clock, new FileSystemLocks(folder.File("locks")).Time);
     }
 
-    [Fact]
+    [LongFact]
     public void For_AnotherClockThanTheSystems_IsThatOne()
     {
         var time = new FakeTimeProvider();

@@ -22,15 +22,15 @@ public sealed class LockQueueModelTests
         CancelUpgrade,
     }
 
-    [Fact]
+    [LongFact]
     public void Queue_OfALock_DoesAsTheModel() =>
         Steps.Array[1, 60].Sample(steps => Play(steps, isSemaphore: false), iter: SampleSize.Of(5_000), threads: 1);
 
-    [Fact]
+    [LongFact]
     public void Queue_OfASemaphore_DoesAsTheModel() =>
         Steps.Array[1, 60].Sample(steps => Play(steps, isSemaphore: true), iter: SampleSize.Of(2_000), threads: 1);
 
-    [Fact]
+    [LongFact]
     public void Enqueue_ClaimedBackOutOfOrder_StandsInOrderOfTickets() =>
         Gen.Shuffle(Enumerable.Range(1, 12).ToArray()).Sample(tickets =>
         {

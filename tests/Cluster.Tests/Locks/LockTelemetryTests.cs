@@ -12,7 +12,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task AcquireAndRelease_Observed_AreSpansBesideEachOther()
     {
         var ended = new ConcurrentQueue<Activity>();
@@ -33,7 +33,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         Assert.Equal("released", own["lock hold"].GetTagItem("cluster.lock.end"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task AcquireOfABusyLock_Observed_IsASpanWithoutAHold()
     {
         await using var held = await cluster.NewClient().AcquireAsync("busy", Token);
@@ -47,7 +47,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         Assert.Equal("busy", own.GetTagItem("cluster.lock.outcome"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task BrokenLock_Observed_EndsItsHoldWithAnError()
     {
         var ended = new ConcurrentQueue<Activity>();
@@ -67,7 +67,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         Assert.Equal(ActivityStatusCode.Error, hold.Status);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Meters_Collected_HaveTheInstrumentsOfClientAndSilo()
     {
         var measured = new ConcurrentDictionary<string, double>();
@@ -118,7 +118,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         Assert.True(measured["cluster.locks.hold.duration"] >= 1);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Statistics_OverAHandOffAndABreak_CountThem()
     {
         var (first, second) = (cluster.NewClient(), cluster.NewClient());

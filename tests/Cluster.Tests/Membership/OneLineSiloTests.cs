@@ -15,7 +15,7 @@ public sealed class OneLineSiloTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("Production")]
     [InlineData("Development")]
     public async Task AddCluster_Alone_SaysWhichLineToAdd(string environment)
@@ -30,7 +30,7 @@ public sealed class OneLineSiloTests : IDisposable
         Assert.Contains("eval \"$(cluster env)\"", failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task AddCluster_WithOneLineOfStorage_KeepsItsDataOverARestart()
     {
         Assert.Equal(1, await VisitAsync());
@@ -49,7 +49,7 @@ public sealed class OneLineSiloTests : IDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silos_OfOneFolder_AreOneClusterWithNamesAndPortsOfTheirOwn()
     {
         using var first = Build(Single);

@@ -20,7 +20,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
 
     private RegisterDecisions Decisions => new(Registers);
 
-    [Fact]
+    [LongFact]
     public async Task Promise_Kept_IsSeenByEverybody_AndInAllRegistersAtOnce()
     {
         var (a, b) = (Registers.Get<int>("kept a"), Registers.Get<int>("kept b"));
@@ -42,7 +42,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.Null((await Decisions.ReadAsync(promise, Token)).IsCommitted);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Promise_WhoseMakerIsGone_IsBrokenByWhoMeetsIt_AndLeavesNoTrace()
     {
         var register = Registers.Get<int>("left");
@@ -57,7 +57,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.True((await register.CompareAndSetAsync(written.Version, 3, cancellationToken: Token)).Succeeded);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Promise_ThatNoOperationEncounters_IsStillResolved()
     {
         var (_, work) = Begin();
@@ -71,7 +71,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.False((await Registers.Get<int>("unmet").ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task PlainWriteAndCompareAndSet_ThatMeetAPromise_ComeAfterIt(bool isCommitted)
@@ -92,7 +92,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.Equal((9, written.Version), (read.Value, read.Version));
     }
 
-    [Fact]
+    [LongFact]
     public async Task OlderTransaction_BreaksThePromiseOfAYounger_AndTheYoungerWaitsForTheOlder()
     {
         var (older, first) = Begin();
@@ -112,7 +112,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.Equal(1, (await Registers.Get<int>("contended").ReadAsync(cancellationToken: Token)).Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Read_ThatHasChanged_IsAConflict()
     {
         var register = Registers.Get<int>("changed");
@@ -128,7 +128,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.False((await Registers.Get<int>("another").ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WeakRead_OfAPromise_ShowsTheValueBefore_WithItsVersion()
     {
         var register = Registers.Get<int>("weakly");
@@ -147,7 +147,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
             async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Value == 2, "a weak read shows the kept value");
     }
 
-    [Fact]
+    [LongFact]
     public void NameOfTheClustersOwn_IsRefused()
     {
         var refused = Assert.Throws<ArgumentException>(() => Registers.Get<int>("$decisions/1"));

@@ -15,7 +15,7 @@ public sealed class TripsTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Shelves_ThatASagaFoundEmpty_AreFilledAllTheSame_AndOnce()
     {
         var settings = new Dictionary<string, string?> { ["Cluster:Registers:Timeout"] = "00:01:00" };

@@ -20,7 +20,7 @@ public sealed class StreamStateTests
         name.EndsWith("collections", StringComparison.Ordinal) ? RowPlaces : [.. RowPlaces, .. KeyPlaces],
         place => TypeChanges.Get(name).Run(this, nameof(Upgrade), place));
 
-    [Fact]
+    [LongFact]
     public void Keys_ThroughSeveralBuilds_KeepTheirValuesApart()
     {
         var run = new Run(Counts((Phase.Paid, new Pay(1, 2))));
@@ -41,7 +41,7 @@ public sealed class StreamStateTests
             run.Add(3));
     }
 
-    [Fact]
+    [LongFact]
     public void Struct_WithANewMember_IsCarriedOverAsAStateButNotAsAKey()
     {
         Upgrade<Tally, WeighedTally>(new(new Tally(2), typeof(WeighedTally), new WeighedTally(5, 2), null), "state");
@@ -49,13 +49,13 @@ public sealed class StreamStateTests
         Upgrade<Tally, WeighedTally>(new(new Tally(2), typeof(WeighedTally), null, "is a struct and has the new member Weight"), "count");
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("max")]
     [InlineData("rank")]
     public void Enum_ThatOrdersTheState_MustKeepItsNumbers(string place) =>
         Upgrade<Phase, PhaseWithHeld>(new(Phase.Paid, typeof(PhaseWithHeld), null, "Paid has another number"), place);
 
-    [Fact]
+    [LongFact]
     public void DerivedRecord_InAnAggregate_IsRefusedByName()
     {
         var events = new SimulatedEvents();
@@ -68,12 +68,12 @@ public sealed class StreamStateTests
         Assert.Contains("Ring<int>", Assert.Single(events.ResultsOf<DeadLetter>(1)).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void DerivedList_WithoutFields_IsStoredAsItsItems() =>
         Assert.Equal(["4"], new Run(seconds => seconds.Select(List<int> (second) => new Numbers { second }).KeyBy(_ => 0)
             .Process<int, string>((numbers, key) => key.Emit($"{numbers[0]}"))).Add(4));
 
-    [Fact]
+    [LongFact]
     public void Tuple_WithSwappedNames_IsRefused()
     {
         Upgrade<Bounds, BoundsTurned>(new(new Bounds((1, 2)), typeof(BoundsTurned), null, "Range.Low has moved"), "count");
@@ -88,7 +88,7 @@ public sealed class StreamStateTests
         Assert.Equal(["5"], run.Add(2));
     }
 
-    [Fact]
+    [LongFact]
     public void NamedOperators_ThatLookAlike_KeepTheirOwnState()
     {
         var run = new Run(seconds => Sums(seconds, 1).Concat(Sums(seconds, 10)));
@@ -108,7 +108,7 @@ public sealed class StreamStateTests
             seconds.KeyBy(_ => 0).Process<int, int>((_, key) => key.Emit(key.State += step)).Select(sum => $"{sum}");
     }
 
-    [Fact]
+    [LongFact]
     public void Plan_OfABuildThatWasNeverDescribed_IsContinuedWithAWarning()
     {
         var (old, next) = (PlanOf(Counts(Phase.Paid)), PlanOf(Counts(PhaseWithHeld.Paid)));
@@ -117,7 +117,7 @@ public sealed class StreamStateTests
         Assert.Contains("enum members", new PlanChange(bare, next).Apply(new()).Plan.Warning, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void Plan_WithAnEarlierLayout_NamesAnOperatorThatOlderSilosLack()
     {
         var next = PlanOf(Counts(PhaseWithHeld.Paid));

@@ -19,7 +19,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
 
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
-    [Theory]
+    [LongTheory]
     [InlineData("in place")]
     [InlineData("async")]
     [InlineData("task")]
@@ -32,7 +32,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
         Assert.Equal(5, await Transactions.RunAsync(_ => Grain(how).TotalAsync(), Patient, Token));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("struct", "only a copy")]
     [InlineData("async struct", "only a copy")]
     [InlineData("block", "Return the new value")]
@@ -45,13 +45,13 @@ public sealed class UpdateTests(RegisterCluster cluster)
     public async Task StateUpdate_ThatWouldBeLost_Throws(string how, string message) =>
         Assert.Contains(message, (await Assert.ThrowsAsync<ArgumentException>(() => AddAsync(how))).Message, StringComparison.Ordinal);
 
-    [Fact]
+    [LongFact]
     public async Task AsyncStateUpdate_ThatWouldUndoAWrite_Throws() => Assert.Contains(
         "would undo that write",
         (await Assert.ThrowsAsync<InvalidOperationException>(() => AddAsync("overlapping"))).Message,
         StringComparison.Ordinal);
 
-    [Fact]
+    [LongFact]
     public async Task StateUpdates_OfOneTransaction_ThatWaitForTheLockTogether_AllCount()
     {
         var grain = Grain("parallel");
@@ -63,7 +63,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
         Assert.Equal(5, await Transactions.RunAsync(_ => grain.TotalAsync(), Patient, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task State_OfANewerBuild_IsNotErased()
     {
         await DeclaredAsync(Newer);
@@ -78,7 +78,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
             where T : class => Transactions.RunDeclaredAsync(new DeclaredCustomer<T>(Grain("old build"), value), Patient, Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Register_OfANewerBuild_IsNotErased()
     {
         var written = await Registers.Get<CustomerWithPoints>("grown").WriteAsync(Newer, cancellationToken: Token);
@@ -100,7 +100,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
         Assert.Equal(new(13), (await old.UpdateAsync(now => new(now.Value!.Balance + 1), Token)).Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task MapEntry_OfANewerBuild_IsNotErased()
     {
         await Registers.Map<CustomerWithPoints>("grown").PutAsync("ann", Newer, Token);
@@ -111,7 +111,7 @@ public sealed class UpdateTests(RegisterCluster cluster)
         await old.PutAsync("bob", new(1), Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task FencedRegister_OfANewerBuild_IsNotErased_ButCanBeDeleted()
     {
         await new FencedRegister<CustomerWithPoints>(Registers, "grown/fenced").WriteAsync(Newer, 1, Token);

@@ -4,6 +4,7 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
+[Trait("length", "long")]
 public sealed class PostgresGrainStorageTests(PostgresGrainStorageTests.Fixture fixture)
     : GrainStorageContract, IClassFixture<PostgresGrainStorageTests.Fixture>
 {

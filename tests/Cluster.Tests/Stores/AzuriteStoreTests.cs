@@ -7,6 +7,7 @@ using Cluster.Tests.Tables;
 
 namespace Cluster.Tests.Stores;
 
+[Trait("length", "long")]
 public sealed class AzuriteStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.Azurite)
 {
     [Fact]

@@ -16,7 +16,7 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
 
     public void Dispose() => _local.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("put a.csv ~/x.csv", "x.csv=a.csv")]
     [InlineData("put a.csv ~/raw/", "raw/a.csv=a.csv")]
     [InlineData("put a.csv b.csv ~", "a.csv=a.csv b.csv=b.csv")]
@@ -33,7 +33,7 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
         Assert.Equal(expected.Split(' ').Length, again.Document.GetArrayLength());
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("get ~/in/a.csv", "a.csv=in/a.csv")]
     [InlineData("get ~/a.csv x.csv", "x.csv=a.csv")]
     [InlineData("get ~/a.csv ~/b.csv out", "out/a.csv=a.csv out/b.csv=b.csv")]
@@ -49,7 +49,7 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
         Assert.Equal(expected, Contents(_local.Path));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("rm ~/a.csv ~/*", "in/a.csv=in/a.csv in/deep/c.txt=in/deep/c.txt")]
     [InlineData("rm -r ~/in --json", "a.csv=a.csv b.csv=b.csv")]
     public async Task Remove_DeletesOnlyWhatWasNamed(string line, string left)
@@ -61,7 +61,7 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
         Assert.Equal(left, Contents(Stored));
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_ShowsStoresFoldersAndFiles()
     {
         FillStore();
@@ -72,7 +72,7 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
         Assert.Equal(Names.Length, (await RunAsync("ls ~ -r --json")).Document.GetArrayLength());
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("put a.csv", ExitCode.Usage, "a path in a store last")]
     [InlineData("put a.csv missing.csv ~/new/", ExitCode.Usage, "missing.csv' does not exist")]
     [InlineData("put a.csv in/a.csv ~/new/", ExitCode.Usage, "would become")]

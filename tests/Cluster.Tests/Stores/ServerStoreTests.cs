@@ -2,6 +2,7 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Tests.Stores;
 
+[Trait("length", "long")]
 public sealed class SeaweedFsStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.SeaweedFs)
 {
     [Theory]
@@ -21,6 +22,7 @@ public sealed class SeaweedFsStoreTests(StoreFixture stores) : ServerStoreContra
     }
 }
 
+[Trait("length", "long")]
 public sealed class MinioStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.MinIO);
 
 public abstract class ServerStoreContract(StoreFixture stores, string program) : StoreContract(stores, program)
@@ -79,6 +81,7 @@ public abstract class ServerStoreContract(StoreFixture stores, string program) :
     }
 }
 
+[Trait("length", "long")]
 public sealed class RcloneStoreTests(StoreFixture stores) : IClassFixture<StoreFixture>
 {
     [Fact]

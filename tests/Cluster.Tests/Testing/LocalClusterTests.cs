@@ -13,7 +13,7 @@ public sealed class LocalClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Clusters_AtOnce_AreEmptyAndApart_AndLeaveNoFiles()
     {
         var clusters = await Task.WhenAll(LocalCluster.StartAsync(null, Token), LocalCluster.StartAsync(null, Token));
@@ -30,7 +30,7 @@ public sealed class LocalClusterTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => first.ConnectAsync(Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Cluster_RunsTheTestsGrainsSagasLambdasQueriesAndLocks()
     {
         using var folder = new TemporaryFolder();
@@ -85,7 +85,7 @@ public sealed class LocalClusterTests
         Assert.Equal(7, (await cluster.Client.Registers.Get<int>("kept").ReadAsync(cancellationToken: Token)).Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Callback_ThatSendsAfterItsSiloWasKilled_LosesItsMessage_AndThrowsNothing()
     {
         IGrainFactory? grains = null;
@@ -105,7 +105,7 @@ public sealed class LocalClusterTests
         Assert.Throws<ObjectDisposedException>(() => HostWork.Run(() => throw new ObjectDisposedException("something else")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task FatalErrorOfASilo_FailsTheTest_NotTheProcess()
     {
         IFatalErrorHandler? fatal = null;
@@ -123,7 +123,7 @@ public sealed class LocalClusterTests
         Assert.Equal("silo-1 stopped after a fatal error: A loop has failed. Planted.", failure.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Start_OfASiloThatFails_ThrowsItsCause()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => LocalCluster.StartAsync(

@@ -18,7 +18,7 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
 
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
-    [Fact]
+    [LongFact]
     public async Task OrdinaryTransaction_OverALentState_GetsItsValue()
     {
         var (from, to) = (Account("lent/written/a"), Account("lent/written/b"));
@@ -37,7 +37,7 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
         Assert.Equal(moved + 4, await Transactions.RunDeclaredAsync(new DeclaredTransfer(to, from, 1), Patient, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Snapshot_AfterTheSequencerAndTheGrainHaveGone_GetsTheLentValue()
     {
         var (from, to) = (Account("lent/orphan/a"), Account("lent/orphan/b"));

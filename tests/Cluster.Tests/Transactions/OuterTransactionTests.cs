@@ -16,7 +16,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
 
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_OverRegisters_WritesAll_AndReadsItsOwnWrites()
     {
         var (a, b, c) = (Register("all a"), Register("all b"), Register("all c"));
@@ -38,7 +38,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.False((await c.ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_OverARegisterInMemory_SaysThatItCannotTakePart()
     {
         var register = cluster.Client.Registers.Get<int>("in memory", RegisterDurability.Replicated);
@@ -56,7 +56,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.All(refusals, refusal => Assert.Contains("in memory", refusal.Message, StringComparison.Ordinal));
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_ManyAtOnceOnTheSameRegisters_LoseNothing_BesidePlainUpdates()
     {
         var (a, b) = (Register("busy a"), Register("busy b"));
@@ -83,7 +83,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal((0, 20), seen);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_OverGrainAndRegister_CommitsBoth_OrNeither()
     {
         var register = Register("beside a grain");
@@ -109,7 +109,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal(10, await Transactions.RunAsync(_ => Account("beside").BalanceAsync(), Patient, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_RegisterChangedMeanwhile_IsRunAgain()
     {
         var (read, written) = (Register("changed meanwhile"), Register("from it"));
@@ -129,7 +129,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal((2, 2), (attempts, (await written.ReadAsync(cancellationToken: Token)).Value));
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_CodeFailsOnAStateThatWasNone_IsRunAgain()
     {
         var register = Register("torn");
@@ -150,7 +150,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal(2, result);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Write_InAReadOnlyTransaction_IsRefused()
     {
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => Transactions.ReadAsync(
@@ -165,7 +165,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Contains("use RunAsync", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RequireLock_Held_Commits_AndShutsOutOlderTokens()
     {
         var register = Register("guarded");
@@ -184,7 +184,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal(1, (await register.ReadAsync(cancellationToken: Token)).Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RequireLock_AfterRelease_IsRefused()
     {
         var held = await cluster.Client.Locks.AcquireAsync("already released", cancellationToken: Token);
@@ -194,7 +194,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.False((await Register("under no lock").ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_AbortedByAnInDoubtParticipant_BetweenPromisesAndDecision_IsRunAgain()
     {
         var register = Register("resolved");
@@ -218,7 +218,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Equal((2, 2), (attempts, (await register.ReadAsync(cancellationToken: Token)).Value));
     }
 
-    [Fact]
+    [LongFact]
     public async Task ResolveAsync_OfNoTransaction_SaysSo()
     {
         var refused = await Assert.ThrowsAsync<ArgumentException>(() => Transactions.ResolveAsync("no name", Token));
@@ -226,7 +226,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         Assert.Contains("is not the name of a transaction", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Registers_InAGrainThatWasCalled_AreRefused_AndSayWhere()
     {
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => Transactions.RunAsync(

@@ -101,7 +101,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
             place, (await Assert.ThrowsAsync<JobFailedException>(() => lines.Select(line => 1 / line.Qty).CountAsync(Token))).Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Group_AsText_Fails()
     {
         var texts = Lines.GroupBy(line => line.Length).Select(g => string.Join(",", g));
@@ -111,7 +111,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         Assert.Contains("A group is not a sequence", error.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Writers_WriteComputedProperties_AndNameThoseThatDoNotFit()
     {
         var (lines, table) = (Lines.Take(1).Select(line => new Line(2, 3)), $"t{Guid.NewGuid():N}");
@@ -178,7 +178,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 #pragma warning restore CA1305
 
-    [Fact]
+    [LongFact]
     public void Stream_CountsDistinctValues_AlsoAsTheyAreRetracted_AndRefusesAggregate()
     {
         int[] numbers = [1, 1, 2, 2, 3, 4, 4, 4, 1];
@@ -192,7 +192,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
             () => PipelineTest.Run(events => events.GroupBy(n => n).Select(g => g.Aggregate((a, b) => a + b)), numbers, 1));
     }
 
-    [Fact]
+    [LongFact]
     public void Plan_ThatReadsAnAssignableField_IsClosedToOlderSilos_AndNamesOnlyItsOwnFields()
     {
         var plan = new PlanWriter().WriteFunctions((int n) => n + Offset);

@@ -53,7 +53,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         },
     };
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Files))]
     public async Task Files_AsPeopleSaveThem_YieldTheSameRecords(string name, string content)
     {
@@ -66,7 +66,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Columns_WithoutTitles_ComeInTheOrderOfTheProperties()
     {
         var path = Write("1;Köln;3;1,5;31.12.2024\n2;Bern;;2;1.1.2024\n");
@@ -76,7 +76,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
             await cluster.Data.ReadCsv<Sale>(path, new CsvOptions { HasTitles = false }).ToListAsync(Ended));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("x;Köln;3;1;31.12.2024\n", "in line 1, column")]
     [InlineData("1;5\" pipe;3;1;31.12.2024\n2;7\" pipe;3;1;31.12.2024\n", "in line 1: a value has a quotation mark in its middle")]
     public async Task FirstRow_WithoutTitles_IsNamedWhenItDoesNotFit(string content, string message)
@@ -87,7 +87,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
             message, (await Assert.ThrowsAsync<JobFailedException>(() => data.ToListAsync(Ended))).Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(
         "Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n",
         "in line 3, column 'Quantity': 'many' is not a valid int.")]
@@ -115,7 +115,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task DecimalComma_Said_SettlesWhatMayBeBoth()
     {
         var path = Write("Value\n\"1.234\"\n\"(1,234)\"\n");
@@ -132,7 +132,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
                 .Select(number => number.Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task LargeFile_IsReadInParts_AndSaysWhereSomethingIsWrong()
     {
         const int Lines = 150_000;
@@ -157,7 +157,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         Assert.Contains("Set HasLineBreaks in CsvOptions", broken.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Results_WrittenToFiles_AreReadAgain()
     {
         var sales = cluster.Data.ReadCsv<Sale>(Write(
@@ -180,7 +180,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         Assert.Equal(Sales.Reverse(), await cluster.Data.ReadJson<Sale>(json).ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_OfNestedRecords_DoesNotFitIntoCsv_AndIsRefused_BeforeAnythingStarts()
     {
         var data = cluster.Data.ReadText(Write("a\n")).Select(line => new { Line = line, Parts = line.Split(' ') });

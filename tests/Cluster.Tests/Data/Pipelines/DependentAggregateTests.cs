@@ -68,11 +68,11 @@ public sealed class DependentAggregateTests(DataCluster cluster) : IDisposable
     public Task Job_WhoseItemsAskOtherwiseThanTheirGroup_Fails() => Assert.AllAsync(Wrong, async function =>
         Assert.Contains(Refusal, (await Assert.ThrowsAsync<JobFailedException>(() => RunJobAsync(function))).Message));
 
-    [Fact]
+    [LongFact]
     public void Stream_WhoseEventsAskOtherwiseThanTheirGroup_Fails() =>
         Assert.All(Wrong, function => Assert.Contains(Refusal, Record.Exception(() => RunStream(function))?.Message));
 
-    [Fact]
+    [LongFact]
     public async Task Function_WhoseItemsAskAsTheirGroupDoes_EqualsLinq()
     {
         var sets = Enumerable.Range(0, 2).ToDictionary(key => key, key => Enumerable.Range(key, 99).Select(x => x * 3).ToHashSet());
@@ -100,7 +100,7 @@ public sealed class DependentAggregateTests(DataCluster cluster) : IDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public void Selector_ThatReadsTheWindow_WorksOnlyIfEachEventKnowsItsWindow()
     {
         var size = TimeSpan.FromSeconds(10);
@@ -115,7 +115,7 @@ public sealed class DependentAggregateTests(DataCluster cluster) : IDisposable
             Numbers, 1);
     }
 
-    [Fact]
+    [LongFact]
     public void Function_ThatOnlyListsAggregates_NeedsNoHashes()
     {
         var limits = Numbers.ToList();

@@ -13,7 +13,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [LongTheory]
     [InlineData("pandas-snappy")]
     [InlineData("arrow-plain-gzip")]
     [InlineData("duckdb-snappy")]
@@ -25,7 +25,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
     }
 
     /// <summary>Version 2 pages are rare. An unsupported encoding must fail instead of yielding wrong values.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("arrow-pages2-zstd", "column 'Ok' holds booleans in the RLE encoding, which is not supported.")]
     [InlineData("duckdb-pages2-zstd", "column 'Price', cannot be read as Parquet")]
     public async Task File_WithPagesOfVersion2_IsReadRightly_OrRefused(string name, string refusal)
@@ -40,7 +40,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         Assert.Contains(refusal, error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task File_WithAnUnsupportedColumnType_IsRefusedByName()
     {
         var path = PathOf("arrow-half");
@@ -50,7 +50,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         Assert.Contains($"The input file {path} cannot be read as Parquet", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Columns_AreFoundByName_AndConverted()
     {
         var read = await cluster.Data.ReadParquet<Other>(PathOf("duckdb-snappy")).Take(4).ToListAsync(Ended);
@@ -59,7 +59,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         Assert.Equal("", read[3].Note);
     }
 
-    [Fact]
+    [LongFact]
     public async Task File_ThatIsWritten_IsReadAgain()
     {
         var path = Path.Combine(_folder, "out.parquet");
@@ -86,7 +86,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         Assert.Empty(await cluster.Data.ReadParquet<Row>(path).ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Misfit_FailsTheJob_AndNamesTheColumn()
     {
         var path = PathOf("duckdb-snappy");
@@ -111,7 +111,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task FolderOfParts_IsRead_WithoutItsNotes()
     {
         File.Copy(PathOf("duckdb-snappy"), Path.Combine(_folder, "part-0.parquet"));

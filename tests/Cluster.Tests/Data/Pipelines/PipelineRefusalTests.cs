@@ -16,7 +16,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [LongFact]
     public async Task Function_ThatUsesAService_IsRefused_NamingTheVariable()
     {
         using var log = new MemoryStream();
@@ -30,7 +30,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Contains("Copy the value that you need into a local variable first, and use that.", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Function_ThatUsesThis_IsRefused()
     {
         var length = 1;
@@ -45,7 +45,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Equal(alone.Message, besideOthers.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Function_BesideOneThatUsesAService_IsSentWithItsOwnVariablesAlone()
     {
         using var log = new MemoryStream();
@@ -56,7 +56,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Equal(3, logged());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Function_WithFunctionsInside_IsSentWithTheirVariables()
     {
         var (least, others) = (2, new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "BB", "C" });
@@ -66,7 +66,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
             .Select(line => line + "!").ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Method_OfDotNet_IsRefused_WithALambdaInItsPlace()
     {
         var error = await Assert.ThrowsAsync<ArgumentException>(() => Lines.Select(int.Parse).ToListAsync(Ended));
@@ -74,7 +74,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Contains("Write it as a lambda: x => int.Parse(x).", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Types_ThatCannotBeSent_AreRefused_BeforeAnythingStarts()
     {
         var jobs = await cluster.Data.ListAsync(10_000, Ended);
@@ -89,7 +89,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Equal(jobs.Count, (await cluster.Data.ListAsync(10_000, Ended)).Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Record_ThatDoesNotFit_NamesFileAndLine()
     {
         var path = Write("people.jsonl", "{\"name\":\"Ann\",\"age\":5}\n\n{\"name\":\"Bo\",\"age\":\"old\"}\n");
@@ -99,7 +99,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Contains($"The input file {path} does not fit Person in line 3, at age:", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Function_ThatAsksAGroupForOtherAggregatesThanAnItem_Fails_SayingWhy()
     {
         var data = cluster.Data.ReadText(Write("same.txt", "a\na\na\n"));
@@ -113,7 +113,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Equal([1L], spread);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_ThatIsTooLarge_Fails_SayingWhatToDo()
     {
         var random = new Random(1);
@@ -134,7 +134,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         Assert.Equal(120_000, await data.CountAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public void Path_ThatIsNotAbsolute_IsRefused_AtOnce() =>
         Assert.Contains(
             "must be absolute", Assert.Throws<ArgumentException>(() => cluster.Data.ReadText("books")).Message, StringComparison.Ordinal);

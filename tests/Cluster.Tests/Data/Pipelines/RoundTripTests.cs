@@ -36,7 +36,7 @@ public sealed class RoundTripTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData(ItemFormats.Csv)]
     [InlineData(ItemFormats.Json)]
     public void Strings_ComeBack_WithNullEmptyAndPaddingApart(string format)
@@ -46,7 +46,7 @@ public sealed class RoundTripTests : IDisposable
         Check(format, Gen.Select(NullableTexts, Gen.Int.Nullable(0.5), (name, count) => new Sparse(name, count)));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(ItemFormats.Csv)]
     [InlineData(ItemFormats.Json)]
     public void Numbers_ComeBack(string format) => Check(format, Gen.Select(
@@ -60,7 +60,7 @@ public sealed class RoundTripTests : IDisposable
         Gen.Char[" -?\",a\n"].Nullable(),
         (id, count, weight, ratio, price, ok, level, letter) => new Numbers(id, count, weight, ratio, price, ok, level, letter)));
 
-    [Theory]
+    [LongTheory]
     [InlineData(ItemFormats.Csv)]
     [InlineData(ItemFormats.Json)]
     public void Dates_ComeBack(string format) => Check(format, Gen.Select(
@@ -69,7 +69,7 @@ public sealed class RoundTripTests : IDisposable
             DateOnly.FromDateTime(at), TimeOnly.FromDateTime(at), new TimeSpan(span), id)),
         dates => (dates.At.Kind, dates.Zoned.Offset));
 
-    [Fact]
+    [LongFact]
     public void Csv_ForSpreadsheets_EscapesStringsOnly()
     {
         Sparse[] rows = [new("=1+1", -2), new("+49 30", null), new("@home", 1), new("-2+3", 1), new("\tx", 1), new("a;=1", 1)];
@@ -79,7 +79,7 @@ public sealed class RoundTripTests : IDisposable
             Encoding.UTF8.GetString(Written(ItemFormats.EscapedCsv, rows)));
     }
 
-    [Fact]
+    [LongFact]
     public void EmptyRows_WithWhichSpreadsheetsPadATable_AreNoRecords()
     {
         Assert.Equal([new("a", 1)], Read<Sparse>(ItemFormats.Csv, "name,count\r\na,1\r\n,\r\n\r\n"u8.ToArray(), 64));

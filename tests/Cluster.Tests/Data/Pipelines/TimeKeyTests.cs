@@ -14,7 +14,7 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task Join_OfCsvDatesWithUtcTimes_FindsEveryRow()
     {
         var csv = cluster.Data.ReadCsv<Sale>(_folder.Write("sales.csv", "id,day,shop\n1,2026-03-01,7\n2,2026-03-02,7\n"));
@@ -25,13 +25,13 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
         await EqualAsync([1, 2], csv.Union(json).Select(sale => sale.Id));
     }
 
-    [Fact]
+    [LongFact]
     public Task Operators_InOneSplit_EqualLinq() => CompareAsync(200);
 
     [LongFact]
     public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(60_000);
 
-    [Fact]
+    [LongFact]
     public async Task Key_KeepsItsKind_AndIsUtcIfOneOfItsTimesIs()
     {
         var days = Read(
@@ -46,7 +46,7 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
         Assert.Equal(kinds, (await days.Distinct().ToListAsync(Token)).Select(day => day.Kind));
     }
 
-    [Fact]
+    [LongFact]
     public void Plan_WithTimesInAKey_IsUnknownToReleasedSilos()
     {
         var sales = cluster.Data.ReadJson<Sale>(_folder.Path);

@@ -15,14 +15,14 @@ public sealed class WordScannerTests
         "\u205F", "\u3000", "\u3001", "a", "word", "é", "詩", "𝒳", "longer-than-eight-bytes",
     ];
 
-    [Theory]
+    [LongTheory]
     [InlineData(WordDefinition.Ascii)]
     [InlineData(WordDefinition.Unicode)]
     [InlineData(WordDefinition.Space)]
     public void Scan_OfText_FindsWhatTheModelFinds(WordDefinition words) =>
         Gen.OneOfConst(Pieces).Array[0, 150].Sample(pieces => Check(Encoding.UTF8.GetBytes(string.Concat(pieces)), words), iter: 2000);
 
-    [Theory]
+    [LongTheory]
     [InlineData(WordDefinition.Ascii)]
     [InlineData(WordDefinition.Unicode)]
     [InlineData(WordDefinition.Space)]

@@ -6,7 +6,7 @@ namespace Cluster.Tests.Learning;
 public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(shared)
 {
     // Each customer has a target of its own, and a fingerprint by which a tree can remember it.
-    [Theory]
+    [LongTheory]
     [InlineData(300)]
     [InlineData(1200)]
     public async Task SplitByGroup_RemovesWhatOnlyMemoryScores(int customers)
@@ -24,7 +24,7 @@ public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(sha
         Assert.Equal(5 * customers / 4, apart.GetProperty("testRows").GetInt32());
     }
 
-    [Fact]
+    [LongFact]
     public async Task SplitByTime_HoldsOutWholeLatestDays_AndRefitUsesAllRows()
     {
         var file = Write(Enumerable.Range(0, 100).Select(i => $"2025-01-{20 - i % 10},{20 - i % 10}.5").Prepend("day,y"));
@@ -36,7 +36,7 @@ public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(sha
         Assert.Equal(20.5, (await Client.Models.PredictAsync("days", new { day = "2025-01-20" }, Token)).Number);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("--split-by-time town", "neither dates nor numbers")]
     [InlineData("--split-by-time same", "too few different values")]
     [InlineData("--split-by-group same", "too few different values")]
@@ -49,7 +49,7 @@ public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(sha
         Assert.Contains(words, (await RunAsync(["fit", file, "--target", "y", .. options.Split(' ')])).Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Score_OnTheSourceOfAVersion_WarnsForThatVersionOnly()
     {
         var file = Write(Enumerable.Range(0, 40).Select(i => $"{i}.5,{i}.5").Prepend("x,y"));
@@ -59,7 +59,7 @@ public sealed class HoldoutTests(SharedLearningCluster shared) : PitfallTest(sha
         Assert.Contains("Version 1: The training used the same source", (await RunAsync("score", "seen", file)).Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Versions_RecordTheirOrigin_WarnOfChanges_AndAreComparedOnNewRows()
     {
         var rows = Write("tickets,monthly,age,churn", "1,20.5,30,no", "4,80,41,yes", "2,50,50,", "0,30,60,no");

@@ -5,7 +5,7 @@ namespace Cluster.Tests.Learning;
 [Collection(nameof(SharedLearningCluster))]
 public sealed class MisleadingScoreTests(SharedLearningCluster shared) : PitfallTest(shared)
 {
-    [Theory]
+    [LongTheory]
     [InlineData("Yes", "No", "In 120 of 120 rows", "has 'No', 'Yes'", 0)]
     [InlineData("Yes", "no", " of 120 rows", "has 'Yes',", 0.5)]
     [InlineData("1", "0", "In 120 of 120 rows", "has other numbers", 0)]
@@ -26,7 +26,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(baseline, fitted.GetProperty("baselineScore").GetDouble(), 0.1);
     }
 
-    [Fact]
+    [LongFact]
     public async Task TestFile_ThatIsAmongTheTrainingFiles_IsReported()
     {
         var (one, copy) = (Write(File.ReadLines(Table("answers.csv"))), Write(File.ReadLines(Table("answers.csv"))));
@@ -36,14 +36,14 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains("The score is perfect", Warnings(await FitAsync(one, $"--target y --test {copy}")));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("", true)]
     [InlineData(" --refit", true)]
     [InlineData(" --split-by-group u", false)]
     public async Task RepeatedRows_AreReported_IfTheSplitSeparatesThem(string options, bool warns) => Assert.Equal(
         warns, Warnings(await FitAsync(Table("repeated.csv"), $"--target y --model tree{options}")).Contains("occur several times"));
 
-    [Fact]
+    [LongFact]
     public async Task RowsThatAreEqualByChance_AreNotReported()
     {
         var random = new Random(1);
@@ -52,7 +52,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.DoesNotContain("several times", Warnings(await FitAsync(Write(rows.Prepend("age,town,y")), "--target y --model logistic")));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(1, "--dates", true)]
     [InlineData(1, "--dates --split-by-time day", false)]
     [InlineData(0, "--dates", false)]
@@ -68,7 +68,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         int Next(int last) => memory * last + random.Next(-9, 10);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Target_ThatIsTheSumOfTwoColumns_IsReported()
     {
         var rows = Enumerable.Range(0, 200).Select(i => (A: i * i % 37, B: i * 7 % 41)).Select(row => $"{row.A},{row.B},{row.A + row.B}");
@@ -76,7 +76,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains("The score is perfect", Warnings(await FitAsync(Write(rows.Prepend("a,b,y")), "--target y --model ridge")));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("year", "")]
     [InlineData("year", " --refit")]
     [InlineData("t", "")]
@@ -92,7 +92,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal("rain", Assert.Single(dropped.GetProperty("features").EnumerateArray()).GetString());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Counts_AreNoCodes()
     {
         var rows = Enumerable.Range(0, 300).Select(i => $"{i % 70},{i % 31},{i % 41},{i % 43},{i * i % 17}.5");
@@ -102,7 +102,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(["paper_id"], Warnings(fitted).Split('\n').Where(line => line.Contains("or codes")).Select(one => one.Split('\'')[1]));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("2024-01 2024-02 2024-10 2025-01")]
     [InlineData("2024-Q1 2024-Q2 2024-Q4 2025-Q1")]
     public async Task SplitByTime_TakesMonthsAndQuarters(string periods)
@@ -114,7 +114,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal((10, 8.0), (fitted.GetProperty("testRows").GetInt32(), fitted.GetProperty("meanAbsoluteError").GetDouble()));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("e-6", 1e-7, true)]
     [InlineData("e-6", 0, false)]
     [InlineData("", 1e-7, false)]
@@ -127,7 +127,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(warns, model.Report.Warnings.Any(warning => warning.Contains("Set Tol to 0")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Categories_ThatDifferInCase_AreReported()
     {
         var fitted = await FitAsync(Write("city,y", "Berlin,1.5", "berlin,2.5", "Rome,3.5", "Rome,4.5"), "--target y --model ridge");
@@ -135,7 +135,7 @@ public sealed class MisleadingScoreTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains("In column 'city', the categories 'Berlin' and 'berlin' differ only in case", Warnings(fitted));
     }
 
-    [Fact]
+    [LongFact]
     public async Task SupportVectors_HaveARocAuc_InTheReportAndTheRanking()
     {
         var run = await RunAsync("fit", Table("answers.csv"), "--target", "y", "--model", "svc", "--folds", "2");

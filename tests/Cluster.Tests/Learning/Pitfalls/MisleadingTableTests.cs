@@ -20,7 +20,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(losses.Order(), losses);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("rare.csv --target churn --model logistic --stratify", "baseline: accuracy 0.944", "not beat", "never predicts 'yes'")]
     [InlineData("rare.csv --target age --model tree", "baseline: R² 0", "does not beat the baseline")]
     [InlineData("rare.csv --target age --metric roc-auc", "Use one of r2, mae, rmse")]
@@ -40,7 +40,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.All(words, word => Assert.Contains(word, run.Output + run.Error));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("iris", "target", "logistic")]
     [InlineData("breast_cancer", "target", "logistic --scale")]
     [InlineData("diabetes", "target", "ridge")]
@@ -48,7 +48,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
     public async Task Fit_SoundTable_HasNoWarning(string table, string target, string model) =>
         Assert.Equal("", Warnings(await FitAsync(LearningCluster.File($"{table}.csv"), $"--target {target} --model {model}")));
 
-    [Fact]
+    [LongFact]
     public async Task RowNumber_IsReportedInTraining_AndOtherNumbersInPredictions()
     {
         var fitted = await FitAsync(Table("id.csv"), "--target y --model logistic --publish ids");
@@ -59,7 +59,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal("", (await RunAsync("predict", "ids", "id=700", "x=0")).Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Fit_RepeatedIdsAndPostalCodes_AreNamed_UnlessTheyAreCategories()
     {
         var rows = Enumerable.Range(0, 300).Select(i => $"{i % 70},{10_000 + i % 31},{i % 41},{i % 43},{i % 3},{i * i % 17}.5");
@@ -72,7 +72,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
     }
 
     // A third of the shops have 8 rows, and the others 12.
-    [Theory]
+    [LongTheory]
     [InlineData(30, false, true)]
     [InlineData(300, false, true)]
     [InlineData(300, true, false)]
@@ -87,7 +87,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(warns ? ["In 25% of the rows"] : [], rare);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("y", "refund", "status", "days")]
     [InlineData("price", "tax")]
     public async Task Fit_ColumnsThatGiveTheTargetAway_AreNamed(string target, params string[] leaks)
@@ -103,7 +103,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(leaks.Order(), named.Order());
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("logistic --set SimpleImputer.Strategy=median")]
     [InlineData("boosting")]
     public async Task EmptyCell_ThatTrainingDidNotHave_IsPredictedWithAWarning(string model)
@@ -133,7 +133,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(5, warnings.Count(warning => warning.Contains("'c'")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task KMeans_CentersFarFromZero_PrintDifferently()
     {
         var run = await RunAsync("kmeans", Table("offset.csv"), "--clusters", "3");

@@ -8,7 +8,7 @@ namespace Cluster.Tests.Learning;
 public sealed class MissingCategoryTests(SharedLearningCluster shared) : PitfallTest(shared)
 {
     // A pool adds 100 to the price.
-    [Theory]
+    [LongTheory]
     [InlineData("pool.csv", "extra", "Pool", "None", "ridge")]
     [InlineData("tick.csv", "pool", "x", "", "ridge")]
     [InlineData("tick.csv", "pool", "x", "", "forest")]
@@ -24,7 +24,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Empty(prices.SelectMany(price => price.Warnings));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("ridge", true)]
     [InlineData("ridge --category pool", false)]
     [InlineData("boosting", false)]
@@ -38,7 +38,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal(warns, fitted.GetProperty("score").GetDouble() < 0.9);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Row_WithoutAnyTick_IsAnOrdinaryRow()
     {
         var table = await ReadAsync(Write("a,b,y", "x,,1.5", ",x,2.5", ",,3.5", "x,x,4.5"));
@@ -49,7 +49,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal((1.0, 0), (score.Score, score.Warnings.Count));
     }
 
-    [Fact]
+    [LongFact]
     public async Task None_InTheTarget_IsAClass()
     {
         await FitAsync(Table("pain.csv"), "--target pain --model tree --publish pain");
@@ -57,7 +57,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal("None", (await Client.Models.PredictAsync("pain", new { score = 0.5 }, Token)).Label);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("NA Mild Severe", "--not-missing NA", "NA")]
     [InlineData("None 1 2", "--category y", "None")]
     [InlineData("? 1 2", "--category y --not-missing ?", "?")]
@@ -75,7 +75,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains($"The model knows '{marker}' in column 'y'", (await RunAsync("score", "classes", file)).Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Marker_InAFeature_IsReported_AndMeansTheSameInEveryPrediction()
     {
         var file = Write(Enumerable.Range(0, 40).Select(i => (i % 4) switch { 0 => "NA,9.5", 1 => ",5.5", _ => "EU,1.5" }).Prepend("r,y"));
@@ -97,7 +97,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
         Assert.Equal([9.5, 5.5], apart.Select(answer => answer.Number!.Value));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(ImputerStrategy.Mean, 9.5)]
     [InlineData(ImputerStrategy.MostFrequent, 3.5)]
     public async Task Imputer_FillsCategories_OnlyWithMostFrequent(ImputerStrategy strategy, double expected)
@@ -115,7 +115,7 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
     }
 
     // Release 0.4.0 trained the model and wrote the expected values. It read None in a text file as missing, and filled it with Pool.
-    [Fact]
+    [LongFact]
     public async Task Model_OfRelease4_KeepsItsPredictions()
     {
         var expected = await File.ReadAllLinesAsync(LearningCluster.File("onnx/extras_031f0da.txt"), Token);

@@ -30,7 +30,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task Command_CopiesColumnsAsWritten_AndReportsUnknownCategories()
     {
         await Cluster.Models.PublishAsync("copying", await TrainAsync(), Token);
@@ -60,7 +60,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             cancellationToken: Token);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("in.csv")]
     [InlineData("in.csv.gz")]
     [InlineData("in.jsonl")]
@@ -75,7 +75,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Equal(Expected(9000)[^4001..].Prepend(Header), await File.ReadAllLinesAsync(Output, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Files_WithOtherColumnOrdersAndPartitions_GiveOneTable()
     {
         _folder.Write("all/city=A/1.csv", "id,x\n01,1\n");
@@ -87,7 +87,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Equal([$"city,{Header}", "A,01,yes,0,1", "B,02,no,1,0"], await File.ReadAllLinesAsync(Output, Token));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("in.csv.gz", "\n\nlast,,A", "out.csv", "Column 'x' has no value in line 5004 of")]
     [InlineData("in.csv", "last,one,A", "out.csv", "'one'")]
     [InlineData("in.csv", "Köln,1,A", "out.csv", "Column 'id' is not UTF-8 in line 5002")]
@@ -106,7 +106,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Equal(("old", 3), (await File.ReadAllTextAsync(Output, Token), Directory.GetFiles(_folder.Path).Length));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Column_NamedLikeAnAddedOne_IsRefused()
     {
         var model = await TrainAsync();
@@ -117,7 +117,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Contains("has a column 'Prediction'", failure.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Formulas_AreCountedOrEscaped_AndNumbersStay()
     {
         var model = await TrainAsync("=yes");
@@ -133,7 +133,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             await File.ReadAllLinesAsync(Output, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task MarkersOfTheTraining_AndTextsWithoutKnownTerms_AreReported()
     {
         var options = new TableOptions { MissingValues = ["-999"], Texts = ["note"] };
@@ -154,7 +154,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             "marked", await Cluster.Learning.ReadAsync(input, given, Token), Output, null, null, Token)).Warnings;
     }
 
-    [Fact]
+    [LongFact]
     public async Task KnownCategory_ThatLooksLikeAGapAmongNumbers_IsRefusedUntilDeclared()
     {
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "garage,y\n1,1\n1,1\n3+,3\nnone,9\n"), null, Token);
@@ -174,7 +174,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             await Cluster.Learning.ReadAsync(_folder.Write("in.csv", $"garage\n{rows}\n"), options, Token), Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task KnownCategory_ThatIsAGapInATextFile_IsRefused()
     {
         var (train, rows) = (_folder.File("train.parquet"), new[] { new { region = "EU", y = 1.5 }, new { region = "NA", y = 9.5 } });
@@ -188,7 +188,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Matches("knows 'NA' in column 'region'.*--not-missing", error.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Score_WarnsLikeAFile_OfTheSelectedRowsOnly()
     {
         var train = await Cluster.Learning.ReadAsync(
@@ -215,7 +215,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Empty((await model.ScoreAsync(train, Token)).Warnings);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("2024-01-01", 45292, "Column 'day' held dates in training")]
     [InlineData("2024-01-01", "1704067200000", "Column 'day' held dates in training")]
     [InlineData("45292", "2024-01-01", "Column 'day' held numbers in training")]
@@ -240,7 +240,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             Assert.Contains(error, (await Assert.ThrowsAsync<LearningFailedException>(() => call)).Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Categories_BeyondTheLimit_AreRefusedWithARemedy()
     {
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "city,y\nc0,1\nc1,2\n"), null, Token);

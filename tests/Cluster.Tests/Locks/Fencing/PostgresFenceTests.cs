@@ -3,6 +3,7 @@ using Npgsql;
 
 namespace Cluster.Tests.Locks.Fencing;
 
+[Trait("length", "long")]
 public sealed class PostgresFenceTests : SqlFenceTests
 {
     private protected override async Task WithDatabaseAsync(Func<Func<Task<DbConnection>>, Task> test)

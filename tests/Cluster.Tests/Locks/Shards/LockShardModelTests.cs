@@ -33,11 +33,11 @@ public sealed class LockShardModelTests
         ["a lease is taken away early"] = (() => new EarlyEnd(), () => LockRules.Standard),
     };
 
-    [Fact]
+    [LongFact]
     public void Shard_WithItsClients_DoesAsTheModel() =>
         Steps.Sample(steps => ShardRun.Play(steps, Times, LockRules.Standard), iter: SampleSize.Of(2_000), threads: 1, print: Print);
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Faults))]
     public void Model_HeldAgainstABrokenRule_FindsIt(string fault)
     {

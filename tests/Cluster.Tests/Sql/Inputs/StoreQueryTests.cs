@@ -16,7 +16,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
 
     private string Root => $"store://main/{_name}";
 
-    [Theory]
+    [LongTheory]
     [InlineData("'@'")]
     [InlineData("'@/'")]
     [InlineData("'@/a.csv'")]
@@ -38,7 +38,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
             $"SELECT replace(filename, '@', 'é'), * FROM {from} ORDER BY 1".Replace("@", root, StringComparison.Ordinal))).Rows;
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT carrier, sum(delay) FROM 'trips' GROUP BY 1")]
     [InlineData("SELECT count(*), sum(id) FROM 'trips/0*.parquet'")]
     [InlineData("SELECT count(*), sum(id) FROM 'trips/0.parquet'")]
@@ -55,7 +55,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.StartsWith("store://data/", plan.Parts[0].Reads, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Parameters_NameFiles_BesideRelativeLocalPaths()
     {
         Write("a.csv", "n\n1\n");
@@ -71,7 +71,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Equal([$"{Root}/b.csv", 1L, "x", (long)QueryFiles.Flights.Count, true], table.Rows[0]);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RepeatedQuery_FetchesNothing_UntilTheFileChanges()
     {
         Write("a.csv", "n\n1\n");
@@ -86,7 +86,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
             SqlTable.Read((await Services<QueryRunner>()[0].RunAsync(Question($"FROM '{Root}' LIMIT 1"), Token)).Table!).Rows[0][0];
     }
 
-    [Fact]
+    [LongFact]
     public async Task File_ReplacedAfterTheListing_FailsTheQueryByName()
     {
         Write("a.csv", "n\n1\n");
@@ -100,7 +100,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Contains($"{Root}/a.csv changed", answer.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task CachedFiles_AfterTheirQuery_CannotBeReadByPath()
     {
         Write("kept.csv", "n\n1\n");
@@ -111,7 +111,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         await FailsAsync($"FROM '{Root}/kept.csv', read_text('{copy}')", "may not be read");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Warning_NamesTheStorePath()
     {
         Write("a.csv", "city,n\nOslo,1\nRome,2\nTotal,3\n");
@@ -119,7 +119,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Contains($"{Root}/a.csv", Assert.Single((await AskAsync($"FROM '{Root}/*.csv'")).Warnings), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("FROM '@/none/*.csv'", "No files found that match the pattern \"@/none/*.csv\"")]
     [InlineData("FROM '@/*.jsonl'", "@/bad.jsonl, line 3")]
     [InlineData("FROM 'store://other/a.csv'", "Cluster:Stores:other:Url")]

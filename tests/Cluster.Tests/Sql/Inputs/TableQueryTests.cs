@@ -14,7 +14,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
 
     private static Task<string>? _shared;
 
-    [Theory]
+    [LongTheory]
     [InlineData("FROM @", 0)]
     [InlineData("FROM @ WHERE p = 'NULL'", 3)]
     [InlineData("FROM @ WHERE p IS NULL", 3)]
@@ -54,7 +54,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Contains($"Skipped {skipped} of 4 files", plan.Reason, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Parameters_SkipFiles_AndChooseTheVersion()
     {
         var table = await AskAsync(
@@ -65,7 +65,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Contains("Skipped 2 of 3 files", table.Plan!.Reason, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task SplitQuery_FetchesEachFileOnce_AndDescribeFetchesNone()
     {
         var name = await new TestTable(Fixture).CreateAsync(Rows, "id // 10", "p");
@@ -79,7 +79,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Equal(new DirectoryInfo($"{Fixture.StoreFolder}/delta/{name}").GetFiles().Sum(file => file.Length), FetchedBytes - before);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("FROM @ AT (VERSION => 0)", 0)]
     [InlineData("FROM @ a AT (VERSION => 1), @ AS b at(version=>2), public.@", 8000)]
     [InlineData("FROM @_outer WHERE @_outer.id > 15", 4)]
@@ -95,7 +95,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     public async Task VersionsAndViews_GiveTheirRows(string text, int rows) =>
         Assert.Equal(rows, (await AskAsync(await NamedAsync(text))).Rows.Count);
 
-    [Fact]
+    [LongFact]
     public async Task View_OverOneFile_IsSplitByRows()
     {
         var table = await AskAsync(await NamedAsync("SELECT count(*), max(id) FROM @_first"));
@@ -104,7 +104,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.EndsWith("1.parquet, rows 6 to 10", table.Plan!.Parts[^1].Reads, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("FROM @_a", "(@_a -> @_b -> @_a)")]
     [InlineData("FROM @ AT (VERSION => 9)", "version 9")]
     [InlineData("FROM @ AT (VERSION => 1 + 1)", "AT takes only")]

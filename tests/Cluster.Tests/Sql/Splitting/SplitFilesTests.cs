@@ -13,7 +13,7 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT sum(amount) FROM 'order/*.csv'", "1100", Divided)]
     [InlineData("SELECT sum(amount) FROM read_csv('order/*.csv', header = true)", "1100", "one by one")]
     [InlineData("SELECT count(*) FROM 'line-ends/*.csv'", "2", Divided)]
@@ -45,7 +45,7 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
         Assert.Contains(how, table.Plan!.Reason, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Rows_OfSmallAndLargeFiles_KeepTheirOrder()
     {
         var query = "SELECT first(delay), last(delay) FROM "

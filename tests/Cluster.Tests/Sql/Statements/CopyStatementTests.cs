@@ -7,7 +7,7 @@ namespace Cluster.Tests.Sql.Statements;
 [Collection(nameof(SplittingCluster))]
 public sealed class CopyStatementTests(SplittingCluster cluster)
 {
-    [Theory]
+    [LongTheory]
     [InlineData("a.csv", "", "n,s\n1,\"a,b\"\n")]
     [InlineData("a.tsv", "(HEADER false)", "1\ta,b\n")]
     [InlineData("a.txt", "WITH (FORMAT csv, SEP ';', HEADER)", "n;s\n1;a,b\n")]
@@ -20,7 +20,7 @@ public sealed class CopyStatementTests(SplittingCluster cluster)
         Assert.Equal(content, await File.ReadAllTextAsync(Path.Combine(cluster.StoreFolder, "copied", name), Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Copy_ToALocalFile_ReplacesItOnlyOnSuccess()
     {
         using var folder = new TemporaryFolder();
@@ -35,7 +35,7 @@ public sealed class CopyStatementTests(SplittingCluster cluster)
         Assert.Equal([file], Directory.GetFiles(folder.Path));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("COPY t FROM 'a.csv'", "COPY ... FROM is not supported")]
     [InlineData("COPY (SELECT 1) TO 'store://main/a.xlsx'", "give FORMAT csv, json or parquet")]
     [InlineData("COPY (SELECT 1) TO 'store://main/a/' (FORMAT csv)", "not a file name")]
@@ -45,7 +45,7 @@ public sealed class CopyStatementTests(SplittingCluster cluster)
     [InlineData("COPY (SELECT INTERVAL 1 MICROSECOND) TO 'store://main/a.parquet'", "INTERVAL")]
     public Task BadCopy_IsRefusedWithItsCause(string statement, string cause) => cluster.FailsAsync(statement, cause);
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT distance, sum(delay) AS delay FROM 'store://data/flights-200k.parquet' GROUP BY distance ORDER BY distance DESC")]
     [InlineData("SELECT distance, delay FROM 'store://data/flights.csv' ORDER BY delay, distance;")]
     [InlineData("SELECT 1 AS n WHERE false")]
@@ -58,7 +58,7 @@ public sealed class CopyStatementTests(SplittingCluster cluster)
         Assert.False(File.Exists(FileOf(rows)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Export_ThatIsNotDisposed_IsSweptAfterADay()
     {
         var old = await cluster.Client.Sql.ExportAsync($"SELECT 1", Token);

@@ -6,7 +6,7 @@ namespace Cluster.Tests.Sql.Statements;
 [Collection(nameof(SqlCluster))]
 public sealed class StatementRetryTests(SqlCluster cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task Statement_WhoseAnswerIsLost_TakesEffectOnce()
     {
         var created = await LoseFirstAnswerAsync("CREATE TABLE retried AS SELECT 1 AS n");
@@ -20,7 +20,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Equal("4", await cluster.RowsAsync("FROM retried"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Attempts_ThatBothHaveAPermit_InsertOnce()
     {
         await cluster.ExecuteAsync("CREATE TABLE raced (n INT)");
@@ -35,7 +35,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Equal("1", await cluster.RowsAsync("FROM raced"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Copy_WhoseAnswerIsLost_IsUnknown_AndNotRepeated()
     {
         const string Counter = "'store://main/counter.parquet'";
@@ -47,7 +47,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Equal("1", await cluster.RowsAsync($"FROM {Counter}"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Retry_ThatFailsAfterAnEarlierPermit_IsUnknown()
     {
         await cluster.ExecuteAsync("CREATE TABLE doubted (n INT)");
@@ -56,7 +56,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
             () => LoseFirstAnswerAsync("INSERT INTO doubted VALUES (1)", meanwhile: "DROP TABLE doubted"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Statement_CanceledBeforeItsPermit_LeavesNoTableAndNoFiles()
     {
         var grain = NewGrain();
@@ -69,7 +69,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Null(await cluster.FindAsync("canceled"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Replacement_ThatWouldLoseAnAppend_Fails()
     {
         await cluster.ExecuteAsync("CREATE TABLE contested AS SELECT 1 AS n");

@@ -3,7 +3,7 @@ namespace Cluster.Tests.Sql.Statements;
 [Collection(nameof(SqlCluster))]
 public sealed class ViewColumnsTests(SqlCluster cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task Listing_AfterAViewsTableChanges_HasTheNewColumnsOrTheError()
     {
         await cluster.ExecuteAsync("CREATE TABLE growing AS SELECT 1 a");

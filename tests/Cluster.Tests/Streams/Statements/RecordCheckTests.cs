@@ -10,7 +10,7 @@ namespace Cluster.Tests.Streams.Statements;
 /// <summary>DuckDB must be able to read every record that passes the check.</summary>
 public sealed class RecordCheckTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData("BIGINT", "9223372036854775807|1.0|12e2|\"7\"|null|-0", "9223372036854775807|1|1200|7|NULL|0")]
     [InlineData("DECIMAL(38,10)", "1234567890123456789.0123456789|-0.05", "1234567890123456789.0123456789|-0.0500000000")]
     [InlineData("DOUBLE", "0.1|\"-Infinity\"|123456789012345680000|1E-3", "0.1|-inf|1.2345678901234568e+20|0.001")]
@@ -30,7 +30,7 @@ public sealed class RecordCheckTests
         Assert.Equal(expected.Split('|'), Read(columns, events, "a"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("BIGINT", "1.5|9223372036854775808|\"007\"|true|\"\"|[1]|1e-1|01|1,\"a\":2|1,\"\\u0061\":2|1}{|1,")]
     [InlineData("UTINYINT", "-1|256")]
     [InlineData("DECIMAL(4,2)", "1.005|100|1.0000000000000000000000000000000001")]
@@ -44,7 +44,7 @@ public sealed class RecordCheckTests
     public void Value_ThatWouldChange_IsRefused(string type, string values) => Assert.All(
         values.Split('|'), value => Assert.Throws<JsonException>(() => new RecordCheck([new("a", type)]).Parse(Record(value))));
 
-    [Fact]
+    [LongFact]
     public void DamagedRecords_ThatPassAsPlain_ReadAsTheirRewrittenForm()
     {
         SqlField[] columns =
