@@ -7,7 +7,7 @@ trap 'rm -rf "$results"' EXIT
 status=0
 runs=0 # Runs of test projects that must leave a result file each.
 
-test_projects() { grep -L "<IsTestProject>false" tests/*/*.csproj | wc -l; }
+test_projects() { grep -L "<IsTestProject>false" tests/*/*.csproj | xargs dirname; }
 
 times=() # Of the parts that have ended.
 
