@@ -20,6 +20,19 @@ public sealed class TemporaryFolder : IDisposable
 
     public void Dispose()
     {
+        try
+        {
+            Delete();
+        }
+        catch (IOException) when (Directory.Exists(Path))
+        {
+            // A stopped host's last read of the membership table can create SQLite's side files again.
+            Delete();
+        }
+    }
+
+    private void Delete()
+    {
         Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
         Directory.Delete(Path, recursive: true);
     }

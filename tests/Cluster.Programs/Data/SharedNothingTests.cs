@@ -43,7 +43,7 @@ public sealed class SharedNothingTests : IDisposable
             ["Cluster__Learning__BlockBytes"] = "65536",
             ["Cluster__Learning__SplitBytes"] = "0",
 
-            // The test blocks the write task in a record's constructor, which that task calls only in a single-silo job.
+            // The test blocks the write task in a record's getter, which that task calls only in a single-silo job.
             ["Cluster__Data__BytesPerSilo"] = $"{1 << 30}",
         };
         await using var silos = await SiloProcesses.StartShippedAsync(Token, settings);
@@ -112,7 +112,7 @@ public sealed class SharedNothingTests : IDisposable
         var old = await server.RcloneAsync("cat", "server:lake/out.csv");
         var held = Directory.CreateDirectory(_own.File("held")).FullName;
         var writing = cluster.Data.ReadCsv<Sale>(Input)
-            .Select(sale => new Line("") { Text = sale.Id == Rows - 1 ? held : Widen(sale) })
+            .Select(sale => new Line { Text = sale.Id == Rows - 1 ? held : Widen(sale) })
             .WriteCsvAsync("store://main/out.csv", Token);
         await Eventually.TrueAsync(() => writing.IsCompleted || Directory.GetFiles(held).Length > 0, "a silo writes the last row");
         Assert.Null(writing.Exception);
@@ -135,22 +135,26 @@ public sealed class SharedNothingTests : IDisposable
         Eventually.TrueAsync(async () => !await HasOpenUploadAsync(server), "the dead silo's upload is aborted");
 
     /// <summary>
-    /// The write task runs none of a pipeline's functions, but it constructs each record. Given a folder's path, the constructor blocks the
-    /// first process that calls it, and creates a file there that is named after the process ID.
+    /// The write task runs none of a pipeline's functions, but it reads each record's properties. Given a folder's path, this one blocks
+    /// the first process that reads it, and creates a file there that is named after the process ID.
     /// </summary>
     private sealed record Line
     {
-        public Line(string text)
+        public required string Text
         {
-            Text = text;
-            if (Path.IsPathRooted(text) && Directory.GetFiles(text).Length == 0)
+            get
             {
-                File.Create(Path.Combine(text, $"{Environment.ProcessId}")).Dispose();
-                Thread.Sleep(Timeout.Infinite);
-            }
-        }
+                if (Path.IsPathRooted(field) && Directory.GetFiles(field).Length == 0)
+                {
+                    File.Create(Path.Combine(field, $"{Environment.ProcessId}")).Dispose();
+                    Thread.Sleep(Timeout.Infinite);
+                }
 
-        public string Text { get; init; }
+                return field;
+            }
+
+            init;
+        }
     }
 
     private sealed record Sale(int Id, string City, long Price);
