@@ -97,7 +97,8 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         }
 
         var count = 0;
-        for (var bytes = 0; mayRead && Bad is null && count < limit && bytes < MaxBytes && Consume() is { } result; count++)
+        bool MayContinue(int bytes) => Bad is null && count < limit && bytes < MaxBytes;
+        for (var bytes = 0; mayRead && MayContinue(bytes) && Consume() is { } result; count++)
         {
             (_isAtEnd, _failure) = (result.IsPartitionEOF, null);
 

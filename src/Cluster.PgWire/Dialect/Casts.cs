@@ -39,7 +39,9 @@ internal static class Casts
     public static Term Assign(Term value, Term column)
     {
         var type = column.Type!;
-        var converts = type == PgType.Text || type.DuckName == value.Type?.DuckName || IsImplicit(type, value.Type ?? type);
+        var isStoredAlike = type.DuckName == value.Type?.DuckName;
+        var isAssignable = isStoredAlike || IsImplicit(type, value.Type ?? type);
+        var converts = type == PgType.Text || isAssignable;
         value = converts ? Convert(value, type) : Implicit(value, type);
         return type == PgType.Numeric && value.Scale > column.Scale ? Numerics.Round("round", value, column.Scale) : value;
     }

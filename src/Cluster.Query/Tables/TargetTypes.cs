@@ -26,7 +26,8 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var targets = output is null or { Into: [] } ? null : ColumnAssignment.Listed(output);
         var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table");
         var readsTables = uses.Sources.Any(node => !IsTextFile(node) && !query.Defined.Contains(Text(node, "table_name")));
-        var hasTargets = targets is not null || readsTables || uses.HasCast || request.DecimalColumns.Count > 0;
+        var namesTypes = uses.HasCast || request.DecimalColumns.Count > 0;
+        var hasTargets = targets is not null || readsTables || namesTypes;
         if (request.IsTree || query.Tree is null || !hasTargets || !(hidesTables || uses.Sources.Any(IsTextFile)))
             return null;
 

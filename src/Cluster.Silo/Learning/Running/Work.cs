@@ -132,7 +132,8 @@ internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) :
             return new Comparison(null, new RegressionScore().Add(block.Target, Model.Predict(block)));
         var (predicted, scores) = WithLoss ? Model.PredictWithScores(block, Classes - 1) : (Model.Predict(block), null);
         var truth = Whole(block.Target);
-        var ranked = WithLoss && WithCurves ? scores ?? Decisions(block) : null;
+        var needsRanks = WithLoss && WithCurves;
+        var ranked = needsRanks ? scores ?? Decisions(block) : null;
         return new Comparison(ConfusionMatrix.Of(truth, Whole(predicted), Classes), null)
         {
             Loss = scores is null ? null : ProbabilityScores.LogLoss(truth, scores),

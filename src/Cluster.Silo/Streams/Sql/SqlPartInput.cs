@@ -113,8 +113,12 @@ internal sealed partial class SqlPartInput(
             hasMore = await reader.ReadAsync(batch, Math.Min(limit, _fitting), cancellationToken);
             _fitting = batch.Count == 0 ? _fitting : Math.Max(1, ReadBytes / ((batch.Length - before) / batch.Count));
         }
-        while (_suspect == 0 && limit > 1 && batch.Length < BatchBytes && _letters.Count < MaxLetters
-            && (reader.Bad is { } bad ? MayPass(reader, bad, policy) && PassBad() > 0 : hasMore && batch.Count > 0));
+        while (IsBatching() && HasRoom() && TryContinue());
+
+        bool IsBatching() => _suspect == 0 && limit > 1;
+        bool HasRoom() => batch.Length < BatchBytes && _letters.Count < MaxLetters;
+        bool HasMoreEvents() => hasMore && batch.Count > 0;
+        bool TryContinue() => reader.Bad is { } bad ? MayPass(reader, bad, policy) && PassBad() > 0 : HasMoreEvents();
 
         var unreadable = _letters.Count;
         try

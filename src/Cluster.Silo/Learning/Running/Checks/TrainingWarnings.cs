@@ -54,7 +54,8 @@ internal static class TrainingWarnings
             {
                 var (values, isCategory) = (survey.Sample.Join(place), column.Kind == SourceColumnKind.Category);
                 var splitsByIt = selections.Any(split => split.IsInOrder && split.By == column.Name);
-                var isTime = splitsByIt || column.IsDate || (!isCategory && SuspectColumns.IsTime(column.Name));
+                var isNamedLikeTime = !isCategory && SuspectColumns.IsTime(column.Name);
+                var isTime = splitsByIt || column.IsDate || isNamedLikeTime;
                 var isQuantity = !isCategory && !isTime && column.Warning is null;
                 if (isQuantity && SuspectColumns.IsId(column.Name, values))
                 {

@@ -48,8 +48,9 @@ internal sealed record ManyCategories(TableSource Source, int Column) : Work
     {
         var file = source.Files[source.Parts[part].File];
         var hasMarkers = file is CsvTableFile || column >= file.Places.Length;
-        return source.LoadTexts(part, column).Select(
-            text => text.Length == 0 || (hasMarkers && source.Settings.IsMissingCategory(Encoding.UTF8.GetBytes(text))) ? null : text);
+        return source.LoadTexts(part, column).Select(text => text.Length == 0 || IsMarker(text) ? null : text);
+
+        bool IsMarker(string text) => hasMarkers && source.Settings.IsMissingCategory(Encoding.UTF8.GetBytes(text));
     }
 
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) =>

@@ -120,9 +120,11 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
                 yield return $"Column '{column.Name}' holds dates. The model receives them as days since 1970-01-01.";
             else if (plan.Inputs is not null && column is { Kind: SourceColumnKind.Number, IsDate: false, Warning: { } warning })
                 yield return warning;
-            else if (isForeign && column.Kind != SourceColumnKind.Number && (column.HasUndeclaredNone || column.Marked > 0))
+            else if (isForeign && column.Kind != SourceColumnKind.Number && HasMarkers(column))
                 yield return MarkerWarnings.OfForeignInput(column);
         }
+
+        static bool HasMarkers(SourceColumn column) => column.HasUndeclaredNone || column.Marked > 0;
     }
 
     // Every silo gets some slices, and the driver holds the output of one round.
