@@ -1,4 +1,5 @@
 using Cluster.ServiceDefaults;
+using Cluster.Shared;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.AspNetCore.Http;
@@ -24,6 +25,8 @@ public static class ServiceDefaultsExtensions
     public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder)
         where TBuilder : IHostApplicationBuilder
     {
+        // An AppHost reads the output of its programs as UTF-8.
+        Utf8Console.Use();
         builder.AddTelemetry();
         builder.Services.AddLiveness();
         if (builder.Configuration[InputLifetime.Variable] is "1")

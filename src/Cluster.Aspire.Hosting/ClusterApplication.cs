@@ -3,6 +3,7 @@ using Cluster.AspireHosting;
 using Cluster.LocalHosting.Arguments;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Processes;
+using Cluster.LocalHosting.Terminal;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -29,6 +30,7 @@ public static class ClusterApplication
             return publishing;
         }
 
+        StandardOutput.Prepare();
         var arguments = ParseOrExit(args);
         arguments.ExportToPrograms();
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { AllowUnsecuredTransport = true });

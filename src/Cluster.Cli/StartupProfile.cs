@@ -1,4 +1,5 @@
 using System.Runtime.Loader;
+using Cluster.Shared;
 
 namespace Cluster.Cli;
 
@@ -36,7 +37,7 @@ internal sealed class StartupProfile(string shared, string own) : IDisposable
         AssemblyLoadContext.Default.StartProfileOptimization(null);
         try
         {
-            File.Move(own, shared, overwrite: true);
+            Disk.Replace(own, shared);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,6 @@
 using System.IO.Pipes;
 using System.Text;
+using Cluster.Shared;
 using Microsoft.Win32.SafeHandles;
 using PrettyPrompt.Consoles;
 using Spectre.Console;
@@ -50,8 +51,11 @@ internal sealed class Terminal
 
     public static Terminal OfProcess()
     {
-        if (Console.OutputEncoding.CodePage != Encoding.UTF8.CodePage)
-            Console.OutputEncoding = Encoding.UTF8;
+        Utf8Console.Use();
+        if (OperatingSystem.IsWindows() && Console.IsInputRedirected)
+            Console.SetIn(new StreamReader(Console.OpenStandardInput()));
+        else if (OperatingSystem.IsWindows())
+            Console.InputEncoding = Encoding.Unicode;
 
         var pipe = OutputPipe();
         return new Terminal

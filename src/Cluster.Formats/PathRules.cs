@@ -1,12 +1,13 @@
 using System.IO.Enumeration;
+using System.Text.RegularExpressions;
 
 namespace Cluster.Formats;
 
 /// <summary>Decides which paths user workloads may read or write. Paths must be resolved by <see cref="RealPath"/> first.</summary>
-internal sealed class PathRules
+internal sealed partial class PathRules
 {
     /// <summary>Where the file system usually ignores case, another spelling must not open the silo's data.</summary>
-    private static readonly bool IgnoresCase = OperatingSystem.IsWindows() || OperatingSystem.IsMacOS();
+    public static readonly bool IgnoresCase = OperatingSystem.IsWindows() || OperatingSystem.IsMacOS();
 
     private static readonly StringComparison Comparison = IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
 
@@ -17,14 +18,18 @@ internal sealed class PathRules
     /// <param name="limits">Settings that list folders. A path has to be in a folder of each setting that lists any.</param>
     public PathRules(IEnumerable<string> protectedPaths, params (string Setting, IEnumerable<string> Folders)[] limits)
     {
-        _protected = [.. protectedPaths.Select(path => (Path.GetDirectoryName(path) ?? path, Escaped(Path.GetFileName(path))))];
+        _protected = [.. from path in protectedPaths.Select(OnDrive)
+                         select (Path.GetDirectoryName(path) ?? path, Escaped(Path.GetFileName(path)))];
         _limits = [.. limits.Select(limit => (limit.Setting, limit.Folders.Select(Path.GetFullPath).Select(RealPath.Of).ToArray()))];
     }
 
     /// <summary>Returns the reason and the remedy if a path is denied, or null if it is allowed.</summary>
     public string? Refusal(string path)
     {
-        if (Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length))))
+        if (OperatingSystem.IsWindows() && DeviceOrStream().IsMatch(path))
+            return "on Windows, it names a device or a stream within a file. Choose a name without a colon, and not one such as NUL.";
+
+        if (IsProtected(OnDrive(path)))
             return "it belongs to the silo's own data, its certificates or /proc, which no setting opens. Keep your files elsewhere.";
 
         foreach (var (setting, folders) in _limits)
@@ -40,7 +45,14 @@ internal sealed class PathRules
     }
 
     /// <summary>Whether a path and everything that is or will be below it may be used.</summary>
-    public bool AllowsAllOf(string path) => Refusal(path) is null && !Array.Exists(_protected, entry => IsIn(entry.Folder, path));
+    public bool AllowsAllOf(string path) =>
+        Refusal(path) is null && !Array.Exists(_protected, entry => IsIn(entry.Folder, OnDrive(path)));
+
+    private bool IsProtected(string path) =>
+        Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length)));
+
+    /// <summary>A share such as <c>\\localhost\C$</c> may be this machine's own drive.</summary>
+    private static string OnDrive(string path) => OperatingSystem.IsWindows() ? DriveShare().Replace(path, "$1:") : path;
 
     private static bool IsIn(string path, string folder) =>
         path.StartsWith(folder, Comparison)
@@ -55,4 +67,10 @@ internal sealed class PathRules
     }
 
     private static string Escaped(string name) => name.Replace("\\", "\\\\", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"^\\\\[.?]\\|^..+:")]
+    private static partial Regex DeviceOrStream();
+
+    [GeneratedRegex(@"^\\\\[^\\]+\\([a-zA-Z])\$")]
+    private static partial Regex DriveShare();
 }

@@ -22,6 +22,7 @@ internal static class EngineProgram
             return 0;
         }
 
+        StandardOutput.Prepare();
         try
         {
             var arguments = AppHostArguments.Parse(args);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
@@ -54,6 +55,9 @@ internal static partial class FailureText
                 + $"CSV, JSON Lines or Parquet.";
         }
 
+        if (message.Contains("Unknown TimeZone '", StringComparison.Ordinal))
+            return $"{message}\nSQL takes the IANA name of a time zone, such as Europe/Berlin for W. Europe Standard Time.";
+
         if (request.Inputs is null && message.Contains("match the pattern \"store://", StringComparison.Ordinal))
             return $"{message}\n{StoreFiles.NotComputed}";
 
@@ -69,7 +73,8 @@ internal static partial class FailureText
             return $"record {record}";
 
         var line = 0;
-        foreach (var text in File.ReadLines(file))
+        using var lines = new StreamReader(Disk.OpenRead(file));
+        while (lines.ReadLine() is { } text)
         {
             line++;
             if (!string.IsNullOrWhiteSpace(text) && --record == 0)

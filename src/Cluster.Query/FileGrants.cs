@@ -115,7 +115,7 @@ internal static partial class FileGrants
     /// <summary>The real path of a name as DuckDB understands it.</summary>
     private static string Resolve(string name)
     {
-        name = FileAddress().Replace(name, "/");
+        name = FileAddress().Replace(name, OperatingSystem.IsWindows() ? "" : "/");
         name = name.StartsWith('~') ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + name[1..] : name;
         return RealPath.Of(Path.Combine(Environment.CurrentDirectory, name));
     }

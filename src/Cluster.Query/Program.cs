@@ -9,6 +9,7 @@ if (args is not [var spillFolder])
     return 2;
 }
 
+LongPaths.Allow();
 Database.Prepare();
 using var input = Console.OpenStandardInput();
 using var output = Console.OpenStandardOutput();
@@ -55,6 +56,10 @@ void AnswerNext()
         frame.Write(output);
         return requests.Take();
     });
-    MemoryShortage.Watched(() => request.IsScript ? ScriptRun.Answer(request, spillFolder) : QueryRun.Answer(request, spillFolder))
-        .Write(output);
+    var answer =
+        MemoryShortage.Watched(() => request.IsScript ? ScriptRun.Answer(request, spillFolder) : QueryRun.Answer(request, spillFolder));
+
+    // Windows would not let anyone delete or rename the query's folder while it is the current one.
+    Environment.CurrentDirectory = Path.GetPathRoot(spillFolder)!;
+    StoreFiles.Show(answer).Write(output);
 }

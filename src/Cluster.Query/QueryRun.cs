@@ -76,6 +76,7 @@ internal static class QueryRun
         }
 
         FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
+        FolderTables.RefuseOtherCase(database, request.IsTree ? [] : finder.UnlistedPaths());
         var files = ViewTables.Create(database, request.Views, query.Tables.Where(name => CatalogTables.Find(name) is null));
         var written = text;
         string? typed, outdated;

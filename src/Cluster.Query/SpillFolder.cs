@@ -1,3 +1,5 @@
+using Cluster.Shared;
+
 namespace Cluster.Query;
 
 /// <summary>The folder to which DuckDB spills data that exceeds its memory limit. DuckDB creates it on demand.</summary>
@@ -7,7 +9,7 @@ internal static class SpillFolder
     {
         try
         {
-            Directory.Delete(folder, recursive: true);
+            Disk.DeleteFolder(folder);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

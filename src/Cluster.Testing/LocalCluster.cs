@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using Cluster.Shared;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -123,7 +124,7 @@ public sealed class LocalCluster : IAsyncDisposable
         finally
         {
             SqliteConnection.ClearAllPools();
-            Directory.Delete(_folder, recursive: true);
+            Disk.DeleteFolder(_folder);
         }
 
         if (_failures.TryPeek(out var failure))

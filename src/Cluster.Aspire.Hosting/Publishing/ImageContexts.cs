@@ -1,4 +1,5 @@
 using Cluster.LocalHosting.Processes;
+using Cluster.Shared;
 
 namespace Cluster.AspireHosting;
 
@@ -107,9 +108,7 @@ internal sealed class ImageContexts(IDistributedApplicationBuilder builder, Canc
     private string Clear(string name)
     {
         var folder = new DirectoryInfo(Path.Combine(builder.AppHostDirectory, "obj", "images", name));
-        if (folder.Exists)
-            folder.Delete(recursive: true);
-
+        Disk.DeleteFolder(folder.FullName);
         folder.Create();
         return folder.FullName;
     }

@@ -1,3 +1,5 @@
+using Cluster.Shared;
+
 namespace Cluster.Cli.Backup;
 
 /// <summary>A backup that is read from or written to a pipe. It passes through a private temporary file, where it is verified.</summary>
@@ -58,7 +60,7 @@ internal sealed class BackupPipe(Stream pipe, bool isOwned) : IDisposable
 
     public void Dispose()
     {
-        _folder.Delete(recursive: true);
+        Disk.DeleteFolder(_folder.FullName);
         if (isOwned)
             pipe.Dispose();
     }

@@ -93,16 +93,10 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
     private static void Write(string file, string text, bool isSecret)
     {
         var written = $"{file}.{Environment.ProcessId}.new";
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode =
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | (isSecret ? 0 : UnixFileMode.GroupRead | UnixFileMode.OtherRead);
-        }
-
-        using (var writer = new StreamWriter(written, options))
+        Disk.Delete(written);
+        using (var writer = new StreamWriter(isSecret ? Disk.CreatePrivate(written) : File.Create(written)))
             writer.Write(text);
 
-        File.Move(written, file, overwrite: true);
+        Disk.Replace(written, file);
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Files;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Files;
 
@@ -39,6 +40,16 @@ internal sealed class FilesGetCommand : CliCommand
             transfers.AddRange(files.Select(file => new Transfer(file.Path, TargetOf(file, named), file.Length)));
         }
 
+        var clash = transfers.DistinctBy(transfer => transfer.From).GroupBy(transfer => transfer.To, StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault(same => !OperatingSystem.IsLinux() && same.Count() > 1);
+        if (clash is not null)
+        {
+            throw new CommandFailedException(
+                ExitCode.Failed,
+                $"{FilesCommand.Printable(string.Join(" and ", clash.Select(one => one.From)))} "
+                + "would be the same file on this machine. Nothing was downloaded. Download them one by one, under different names.");
+        }
+
         return await Transfer.RunAsync(context, transfers, connection.Client.Files.GetAsync, cancellationToken);
 
         string TargetOf(FileEntry file, FileEntry? named) => named switch
@@ -51,8 +62,11 @@ internal sealed class FilesGetCommand : CliCommand
 
     /// <summary>Other programs can give an object any name, including one that leads out of the folder.</summary>
     private static string Below(string folder, string name) =>
-        name.Split('/').Any(segment => segment is "" or "." or ".." || segment.AsSpan().ContainsAny(Path.GetInvalidFileNameChars()))
+        name.Split('/').Any(IsInvalid)
             ? throw new CommandFailedException(
                 ExitCode.Failed, $"'{FilesCommand.Printable(name)}' is not a valid file name on this machine. Nothing was downloaded.")
             : Path.GetFullPath(name, folder);
+
+    private static bool IsInvalid(string name) =>
+        name is "" or "." or ".." || (Disk.HasWindowsRules ? WindowsNames.IsForbidden(name) : name.Contains('\0'));
 }

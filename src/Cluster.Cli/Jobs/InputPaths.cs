@@ -40,7 +40,7 @@ internal static class InputPaths
             throw Refused($"{path} does not exist (looked for {full}). Specify files, folders or globs.");
 
         // The job expands the glob. Only check here that its folder exists.
-        var folder = terminal.FullPath(path[..(path.LastIndexOf(Path.DirectorySeparatorChar, glob) + 1)]);
+        var folder = terminal.FullPath(path[..(path.LastIndexOfAny(['/', Path.DirectorySeparatorChar], glob) + 1)]);
         return Directory.Exists(folder) ? full : throw Refused($"The folder of {path} does not exist: {folder}.");
     }
 

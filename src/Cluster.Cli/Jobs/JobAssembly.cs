@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.Data;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Jobs;
 
@@ -56,12 +57,12 @@ internal static class JobAssembly
 
         try
         {
-            Directory.Move(draft, folder);
+            Disk.MoveFolder(draft, folder);
         }
         catch (IOException) when (Directory.Exists(folder))
         {
             // Another command has just copied the same content.
-            Directory.Delete(draft, recursive: true);
+            Disk.DeleteFolder(draft);
         }
 
         return copy;

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Runtime.Versioning;
 using Cluster.LocalHosting.Processes;
 
 namespace Cluster.Cli.Locks;
@@ -29,7 +30,8 @@ internal sealed class GuardedProcess : IDisposable
     /// <exception cref="CommandFailedException">The command is not found (exit code 127) or not executable (126).</exception>
     public static GuardedProcess Start(IReadOnlyList<string> command, string folder, IReadOnlyDictionary<string, string> variables)
     {
-        var info = new ProcessStartInfo(Find(command[0]), command.Skip(1)) { WorkingDirectory = folder, UseShellExecute = false };
+        var info = OperatingSystem.IsWindows() ? WindowsCommand.Of(command, folder) : new(Find(command[0]), command.Skip(1));
+        info.WorkingDirectory = folder;
         foreach (var (name, value) in variables)
             info.Environment[name] = value;
 
@@ -67,9 +69,10 @@ internal sealed class GuardedProcess : IDisposable
     public void Dispose() => _process.Dispose();
 
     /// <summary>Looks on PATH first, as a shell does. .NET would prefer any file of that name in the working directory.</summary>
+    [UnsupportedOSPlatform("windows")]
     private static string Find(string program)
     {
-        if (OperatingSystem.IsWindows() || program.Contains('/'))
+        if (program.Contains('/'))
             return program;
 
         foreach (var folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))

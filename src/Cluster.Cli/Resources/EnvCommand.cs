@@ -43,9 +43,17 @@ internal sealed class EnvCommand : CliCommand
     /// <summary>One assignment, quoted so that the shell takes the value as it is.</summary>
     internal static string Export(string shell, string name, string value) => shell switch
     {
-        "powershell" => $"$env:{name} = '{value.Replace("'", "''")}'",
+        "powershell" => $"$env:{name} = '{string.Concat(value.Select(InPowerShell))}'",
         "fish" => $"set -gx {name} '{value.Replace(@"\", @"\\").Replace("'", @"\'")}'",
         _ => $"export {name}='{value.Replace("'", @"'\''")}'",
+    };
+
+    /// <summary>PowerShell decodes a program's output by a code page, and takes typographic quotes as quotes. ASCII avoids both.</summary>
+    private static string InPowerShell(char letter) => letter switch
+    {
+        '\'' => "''",
+        < ' ' or > '~' => $"' + [char]0x{(int)letter:X4} + '",
+        _ => $"{letter}",
     };
 
     private static SortedDictionary<string, string> Variables(CommandContext context)

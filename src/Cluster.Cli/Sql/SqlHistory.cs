@@ -1,10 +1,10 @@
+using Cluster.Shared;
+
 namespace Cluster.Cli.Sql;
 
 /// <summary>The prompt's history file. Queries may contain secrets, so only the owner can read it.</summary>
 internal static class SqlHistory
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>Creates the file if needed and returns its path. Prints a note and returns null on failure.</summary>
     public static string? Prepare(Terminal terminal)
     {
@@ -15,16 +15,10 @@ internal static class SqlHistory
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            var options =
-                new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.ReadWrite };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = OwnerOnly;
-
-            using (new FileStream(path, options))
-            {
-                if (!OperatingSystem.IsWindows())
-                    File.SetUnixFileMode(path, OwnerOnly);
-            }
+            if (!File.Exists(path))
+                Disk.CreatePrivate(path, FileMode.OpenOrCreate).Dispose();
+            else if (!OperatingSystem.IsWindows())
+                File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
             return path;
         }

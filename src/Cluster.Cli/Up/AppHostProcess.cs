@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Terminal;
 
@@ -11,9 +12,7 @@ internal static class AppHostProcess
     /// Runs the AppHost in a new session, so that it survives Ctrl+C and a closed terminal, and redirects its output to a file. <c>exec</c>
     /// preserves the process ID. The log path is passed as <c>$0</c>, never interpolated into the script.
     /// </summary>
-    private const string DetachScript =
-        """if command -v setsid >/dev/null 2>&1; then exec setsid "$@" >"$0" 2>&1 </dev/null; """
-        + """else exec nohup "$@" >"$0" 2>&1 </dev/null; fi""";
+    private const string DetachScript = """exec "$@" >"$0" 2>&1 </dev/null""";
 
     /// <summary>
     /// Starts it on this terminal, or captures its output if <paramref name="redirect"/> is set. <paramref name="command"/> is the CLI
@@ -25,6 +24,7 @@ internal static class AppHostProcess
             {
                 WorkingDirectory = workingDirectory,
                 RedirectStandardOutput = redirect,
+                StandardOutputEncoding = redirect ? Encoding.UTF8 : null,
                 Environment = { [CommandText.Variable] = command },
             });
 
@@ -34,14 +34,17 @@ internal static class AppHostProcess
     {
         if (!OperatingSystem.IsWindows())
         {
-            return Start(new ProcessStartInfo("/bin/sh", ["-c", DetachScript, logFile, DotnetHost.Find(), assembly, .. arguments])
+            string[] program = [.. ChildProcess.InNewSession, DotnetHost.Find(), assembly, .. arguments];
+            return Start(new ProcessStartInfo("/bin/sh", ["-c", DetachScript, logFile, .. program])
             {
                 WorkingDirectory = workingDirectory,
                 Environment = { [CommandText.Variable] = command },
             });
         }
 
-        // Use a hidden console. The Windows shell cannot both detach and preserve the process ID, so there is no log file.
+        // The shell gives the AppHost a hidden console and none of this process's pipes. It passes on only this process's own variables.
+        Environment.SetEnvironmentVariable(CommandText.Variable, command);
+        Environment.SetEnvironmentVariable(StandardOutput.FileVariable, logFile);
         var info = new ProcessStartInfo(DotnetHost.Find())
         {
             WorkingDirectory = workingDirectory,

@@ -3,6 +3,7 @@ using Cluster.Cli.Json;
 using Cluster.Cli.Resources;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Terminal;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Up;
 
@@ -78,13 +79,13 @@ internal sealed class AppHostStart(
         {
             if (process.HasExited)
             {
-                var tail = string.Join(Environment.NewLine, File.Exists(logFile) ? File.ReadLines(logFile).TakeLast(LogTail) : []);
+                var tail = string.Join('\n', File.Exists(logFile) ? Disk.ReadText(logFile).TrimEnd().Split('\n').TakeLast(LogTail) : []);
                 throw new CommandFailedException(
                     process.ExitCode == ExitCode.Usage ? ExitCode.Usage : ExitCode.Failed,
                     $"The AppHost exited with code {process.ExitCode}. Its output ({logFile}):{Environment.NewLine}{tail}");
             }
 
-            if (ControlClient.FindIn(dataFolder) is { } info && (info.ProcessId == process.Id || OperatingSystem.IsWindows()))
+            if (ControlClient.FindIn(dataFolder) is { } info && info.ProcessId == process.Id)
                 return info;
 
             if (context.Terminal.Time.GetElapsedTime(started) > timeout)

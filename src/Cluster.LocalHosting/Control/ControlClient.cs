@@ -110,7 +110,7 @@ public sealed class ControlClient : IDisposable
     {
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllBytes(file), ControlJson.Default.ControlInfo);
+            return JsonSerializer.Deserialize(Disk.ReadText(file), ControlJson.Default.ControlInfo);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

@@ -3,6 +3,7 @@ using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Servers;
 using Cluster.LocalHosting.Terminal;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Engine;
 
@@ -69,7 +70,7 @@ internal sealed class DataFolder : IDisposable
     public void Dispose()
     {
         RunRecord.EndProcesses(Run.FilePath, Run.Run);
-        File.Delete(Run.FilePath);
+        Disk.Delete(Run.FilePath);
         DeleteFilesOfTheRun();
         _lock.Dispose();
     }
@@ -100,10 +101,9 @@ internal sealed class DataFolder : IDisposable
 
     private void DeleteFilesOfTheRun()
     {
-        File.Delete(ControlFile);
-        File.Delete(ClientFile);
-        File.Delete(SiloFile);
-        if (Directory.Exists(Path.Combine(FolderPath, "work")))
-            Directory.Delete(Path.Combine(FolderPath, "work"), recursive: true);
+        Disk.Delete(ControlFile);
+        Disk.Delete(ClientFile);
+        Disk.Delete(SiloFile);
+        Disk.DeleteFolder(Path.Combine(FolderPath, "work"));
     }
 }

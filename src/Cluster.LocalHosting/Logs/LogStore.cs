@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using Cluster.LocalHosting.Control;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Logs;
 
@@ -144,10 +145,10 @@ internal sealed partial class LogStore : IDisposable
     {
         var file = FileOf(resource);
         if (File.Exists(file))
-            File.Move(file, Path.ChangeExtension(file, ".1.log"), overwrite: true);
+            Disk.Replace(file, Path.ChangeExtension(file, ".1.log"));
 
         return new StreamWriter(
-            new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.Read | FileShare.Delete), new UTF8Encoding(false))
+            new FileStream(Disk.OpenShared(file, FileMode.CreateNew, FileAccess.Write), FileAccess.Write), new UTF8Encoding(false))
         {
             AutoFlush = true,
             NewLine = "\n",

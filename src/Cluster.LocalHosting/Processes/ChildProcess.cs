@@ -21,7 +21,7 @@ internal sealed class ChildProcess
     /// <summary>
     /// A command prefix that starts a session and execs the program under the same process ID. macOS has Perl but no setsid.
     /// </summary>
-    private static readonly string[] InNewSession = MachineServers.FindExecutable("setsid") is { } setsid
+    public static readonly string[] InNewSession = MachineServers.FindExecutable("setsid") is { } setsid
         ? [setsid]
         : ["/usr/bin/perl", "-MPOSIX=setsid", "-e", "setsid(); exec { $ARGV[0] } @ARGV or die qq($ARGV[0]: $!\\n);"];
 

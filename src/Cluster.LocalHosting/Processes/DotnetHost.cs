@@ -18,7 +18,7 @@ internal static class DotnetHost
         // .../dotnet/shared/Microsoft.NETCore.App/10.0.x/
         var host = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", Name));
         return File.Exists(host) ? host
-            : MachineServers.FindExecutable(Name)
+            : MachineServers.FindExecutable("dotnet")
                 ?? throw new CannotStartException($"Cannot find dotnet at {host} or on the PATH. Install the .NET SDK.");
     }
 }

@@ -15,6 +15,8 @@ internal static class ProcessEnvironment
     private static readonly string[] OfThisProcessOnly =
         ["ASPNETCORE_URLS", "ASPNETCORE_HTTP_PORTS", "ASPNETCORE_HTTPS_PORTS", "DOTNET_LAUNCH_PROFILE", RunRecord.Variable];
 
+    private static readonly StringComparer Names = OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
+
     /// <summary>
     /// Returns this process's variables without its hosting settings. Adds <c>DOTNET_ROOT</c>, so that .NET tools find their runtime.
     /// </summary>
@@ -22,7 +24,7 @@ internal static class ProcessEnvironment
     {
         var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .Where(variable => !OfThisProcessOnly.Contains((string)variable.Key))
-            .ToDictionary(variable => (string)variable.Key, variable => (string?)variable.Value ?? "");
+            .ToDictionary(variable => (string)variable.Key, variable => (string?)variable.Value ?? "", Names);
         variables.TryAdd("DOTNET_ROOT", Path.GetDirectoryName(DotnetHost.Find())!);
         return variables;
     }

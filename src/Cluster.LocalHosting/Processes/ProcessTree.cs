@@ -7,6 +7,8 @@ namespace Cluster.LocalHosting.Processes;
 /// <summary>Finds and kills processes that need not be direct children of this one.</summary>
 internal static class ProcessTree
 {
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Kills processes and their descendants. Skips processes that have already exited.</summary>
     public static void Kill(IEnumerable<int> ids)
     {
@@ -16,8 +18,12 @@ internal static class ProcessTree
             {
                 using var process = Process.GetProcessById(id);
                 process.Kill(entireProcessTree: true);
+
+                // On Windows, a killed process keeps its files and ports for a moment.
+                if (OperatingSystem.IsWindows())
+                    process.WaitForExit(ExitTimeout);
             }
-            catch (Exception e) when (e is ArgumentException or InvalidOperationException or AggregateException)
+            catch (Exception e) when (e is ArgumentException or InvalidOperationException or AggregateException or Win32Exception)
             {
                 // The process has already exited, perhaps as a descendant of an earlier one.
             }
@@ -25,12 +31,12 @@ internal static class ProcessTree
     }
 
     /// <summary>
-    /// Finds the other processes whose initial environment contains <c>name=value</c>. Finds none on macOS, which has no <c>/proc</c>.
+    /// Finds the other processes whose initial environment contains <c>name=value</c>. Finds none outside Linux.
     /// </summary>
     public static IReadOnlyList<int> FindByEnvironment(string name, string value)
     {
         var entry = Encoding.UTF8.GetBytes($"\0{name}={value}\0");
-        return
+        return !OperatingSystem.IsLinux() ? [] :
         [
             .. Process.GetProcesses().Select(process => process.Id)
                 .Where(id => id != Environment.ProcessId && Read(id, "environ").AsSpan().IndexOf(entry) >= 0),
@@ -52,7 +58,7 @@ internal static class ProcessTree
         try
         {
             using var process = Process.GetProcessById(id);
-            return process.StartTime.Ticks.ToString();
+            return process.StartTime.ToUniversalTime().Ticks.ToString();
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or Win32Exception)
         {

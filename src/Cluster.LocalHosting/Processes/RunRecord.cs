@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Processes;
 
@@ -34,7 +35,7 @@ internal sealed class RunRecord
     /// <summary>Kills a run's remaining processes.</summary>
     public static void EndProcesses(string path, string run)
     {
-        string[] lines = File.Exists(path) ? File.ReadAllLines(path) : [];
+        string[] lines = File.Exists(path) ? Disk.ReadText(path).Split('\n') : [];
         var recorded = lines.FirstOrDefault() == run ? lines.Skip(1).Select(line => line.Split(' ')) : [];
         ProcessTree.Kill(recorded
             .Where(fields => fields.Length == 2 && int.TryParse(fields[0], out var id) && ProcessTree.StartOf(id) == fields[1])

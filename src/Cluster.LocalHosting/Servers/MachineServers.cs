@@ -39,7 +39,7 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
 
     /// <summary>A program on PATH or in the usual folders, as an absolute path, or null.</summary>
     public static string? FindExecutable(string name) =>
-        SearchPath.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+        SearchPath.Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? $"{name}.exe" : name)).FirstOrDefault(File.Exists);
 
     /// <summary>The first of the named programs that is found and runs, or null.</summary>
     public async Task<ServerProgram?> FindAsync(IEnumerable<string> names, CancellationToken cancellationToken)

@@ -1,3 +1,5 @@
+using Cluster.Shared;
+
 namespace Cluster.LocalHosting.Servers;
 
 /// <summary>Atomically writes files that contain secrets. Only their owner can read them.</summary>
@@ -6,14 +8,10 @@ internal static class OwnerOnlyFile
     public static async Task WriteAsync(string path, string text, CancellationToken cancellationToken)
     {
         var draft = path + ".new";
-        File.Delete(draft);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
-        await using (var file = new StreamWriter(draft, options))
+        Disk.Delete(draft);
+        await using (var file = new StreamWriter(Disk.CreatePrivate(draft)))
             await file.WriteAsync(text.AsMemory(), cancellationToken);
 
-        File.Move(draft, path, overwrite: true);
+        Disk.Replace(draft, path);
     }
 }

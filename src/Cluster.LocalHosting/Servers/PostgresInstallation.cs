@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.LocalHosting.Processes;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Servers;
 
@@ -51,8 +52,7 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
 
         // The folder gets its final name only when it is complete, so that an interrupted initialization is simply repeated.
         var draft = folder + ".new";
-        if (Directory.Exists(draft))
-            Directory.Delete(draft, recursive: true);
+        Disk.DeleteFolder(draft);
 
         Directory.CreateDirectory(draft);
         var password = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
@@ -66,7 +66,7 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
 
         await RunAsync(Command(
             "initdb", ["-D", draft, "-U", Superuser, "--auth=scram-sha-256", $"--pwfile={secret}", "-E", "UTF8", "--no-locale"], "/"));
-        Directory.Move(draft, folder);
+        Disk.MoveFolder(draft, folder);
         return password;
 
         async Task RunAsync(ProcessSpec program)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.LocalHosting.Processes;
+using Cluster.Shared;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.LocalHosting.Servers;
@@ -54,7 +55,7 @@ internal sealed class StoreRecord
         try
         {
             _stores = IsWritten
-                ? JsonSerializer.Deserialize<Dictionary<string, KeptStore>>(File.ReadAllBytes(_file), JsonSerializerOptions.Web)!
+                ? JsonSerializer.Deserialize<Dictionary<string, KeptStore>>(Disk.ReadText(_file), JsonSerializerOptions.Web)!
                 : [];
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)

@@ -34,7 +34,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     public static AppHostConsole Create(bool plain, Func<IReadOnlyList<ResourceStatus>> statuses)
     {
         var terminal = AnsiConsole.Profile;
-        return plain || Console.IsOutputRedirected || !terminal.Capabilities.Ansi
+        var isRedirected = Console.IsOutputRedirected || StandardOutput.IsFile;
+        return plain || isRedirected || !terminal.Capabilities.Ansi
             ? new AppHostConsole(IsOutputOpen() ? Console.Out : TextWriter.Null, null)
             : new AppHostConsole(
                 Console.Out, () => Render(statuses(), terminal.Width - 1, terminal.Height - 1, terminal.Capabilities.ColorSystem));

@@ -50,7 +50,7 @@ internal static partial class CommandText
         return null;
     }
 
-    /// <summary>Quotes a shell argument if necessary.</summary>
+    /// <summary>Quotes a shell argument if necessary. On Windows, only double quotes suit both PowerShell and cmd.exe.</summary>
     public static string Quote(string word) =>
         Plain().IsMatch(OperatingSystem.IsWindows() ? word.Replace('\\', '/') : word) ? word
         : OperatingSystem.IsWindows() ? $"\"{word}\""

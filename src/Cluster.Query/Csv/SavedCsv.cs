@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Cluster.Formats;
+using Cluster.Shared;
 
 namespace Cluster.Query;
 
@@ -138,7 +139,7 @@ internal sealed class SavedCsv
 
     private static bool IsZstandard(string path) => path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
 
-    private static FileStream Share(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+    private static FileStream Share(string path) => new(Disk.OpenShared(path), FileAccess.Read);
 
     /// <summary>The text in UTF-8, without its byte-order mark and the next <paramref name="skipped"/> bytes.</summary>
     private static Stream Open(string path, long skipped, out bool isConverted)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Shared;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
@@ -78,7 +79,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     private static void Forget(string path)
     {
         if (Known.Remove(path, out var entry) && entry.Copy is not null)
-            File.Delete(entry.Copy);
+            Disk.Delete(entry.Copy);
     }
 
     /// <summary>A file that queries have read.</summary>

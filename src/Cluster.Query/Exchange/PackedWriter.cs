@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 using DuckDB.NET.Native;
@@ -58,7 +59,7 @@ internal sealed unsafe class PackedWriter(IReadOnlyList<ResultColumn> columns, i
         try
         {
             // An earlier attempt may have written rows before DuckDB denied it access to a file.
-            Array.ForEach(_buckets, bucket => File.Delete(bucket.Path));
+            Array.ForEach(_buckets, bucket => Disk.Delete(bucket.Path));
             var rows = (long)command.ExecuteScalar()!;
             if (rows != _buckets.Sum(bucket => bucket.Rows))
                 throw new QueryException("A part of the query stored another number of rows than it gave.");

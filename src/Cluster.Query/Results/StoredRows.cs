@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -69,7 +70,7 @@ internal sealed class StoredRows : IDisposable
     {
         PackedReader.EndQuery();
         foreach (var folder in new[] { Folder, _isGiven ? "" : _given }.Where(Directory.Exists))
-            Directory.Delete(folder, recursive: true);
+            Disk.DeleteFolder(folder);
     }
 
     private static string InBucket(int bucket) =>

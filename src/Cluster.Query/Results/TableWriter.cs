@@ -21,7 +21,7 @@ internal static class TableWriter
         writer.Write(columns.Length);
         for (var i = 0; i < columns.Length; i++)
         {
-            writer.Write(reader.GetName(i));
+            writer.Write(StoreFiles.Inputs.Show(reader.GetName(i)));
             writer.Write(columns[i].Type);
         }
 
@@ -72,6 +72,8 @@ internal static class TableWriter
     private static Func<DuckDBDataReader, int, object> ReaderFor(DuckDBDataReader reader, int column) =>
         Enum.Parse<DuckDBType>(reader.GetDataTypeName(column)) switch
         {
+            DuckDBType.Varchar when reader.GetName(column) == "explain_value" =>
+                static (row, i) => StoreFiles.Inputs.Show(row.GetString(i)),
             DuckDBType.TimestampTz => static (row, i) => new DateTimeOffset(row.GetDateTime(i), TimeSpan.Zero),
             DuckDBType.Blob => static (row, i) =>
             {

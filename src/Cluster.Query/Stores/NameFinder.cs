@@ -58,6 +58,16 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
             ? tables.Groups.ContainsKey($"{function}@{source["query_location"]}") ? [] : Paths(source) ?? []
             : Text(source, "table_name") is { } name && !tables.Groups.ContainsKey(name) ? [name] : []);
 
+    /// <summary>The paths of the calls that read files with options, which DuckDB lists by itself.</summary>
+    public IEnumerable<string> UnlistedPaths() => uses.Sources
+        .Where(call => Text(call["function"], "function_name") is { } function && FileReader().IsMatch(function) && IsLeftToDuckDb(call))
+        .SelectMany(call => Paths(call) ?? []);
+
+    /// <summary>The links of files in stores that a table or a call names.</summary>
+    public List<string> LinksOf(JsonObject source) =>
+        (source["function"] is null ? new List<string> { NameOf(source)! }
+            : FileReader().IsMatch(NameOf(source)!) ? Paths(source) ?? [] : []).FindAll(QueryInputs.IsLink);
+
     /// <summary>The paths of the calls that read Parquet files without <see cref="FolderTables"/> having listed them.</summary>
     public IEnumerable<string> UnlistedParquetPaths() =>
         from call in uses.Sources

@@ -5,8 +5,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// The files in stores that the current query may read. On request, the silo links them below the worker's current directory, where
-/// <c>store://main/a.csv</c> is an ordinary relative path. DuckDB therefore shows store paths in errors, plans and <c>filename</c>.
+/// The files in stores that the current query may read. On request, the silo links them below the worker's current directory. DuckDB knows
+/// only the links, so the worker replaces their names by store paths wherever a user sees them.
 /// </summary>
 internal static class StoreFiles
 {
@@ -27,9 +27,29 @@ internal static class StoreFiles
         DeletionFilter.BeginQuery();
     }
 
-    /// <summary>Whether a path has the form of a store path. The silo decides whether such a store exists.</summary>
+    /// <summary>Whether a path has the form of a store path or a link. The silo decides whether such a store exists.</summary>
     public static bool IsStorePath(string path) =>
-        path.Split("://", 2) is [var scheme, _] && scheme.ToUpperInvariant() is "STORE" or "S3" or "AZ";
+        QueryInputs.IsLink(path) || (path.Split("://", 2) is [var scheme, _] && scheme.ToUpperInvariant() is "STORE" or "S3" or "AZ");
+
+    /// <summary>The expression for the store path of the link that a column names. It keeps other values.</summary>
+    public static string PathIn(string column)
+    {
+        var plain = $"replace({column}, '{QueryInputs.LinkScheme}//', '{QueryInputs.PathScheme}//')";
+        var others = Inputs.Files.Where(file => file.Value.Path is not null).ToList();
+        var paths = $"map({Database.List(others.Select(file => file.Key))}, {Database.List(others.Select(file => file.Value.Path!))})";
+        return Inputs.Files.Count == 0 ? column
+            : others.Count == 0 ? plain
+            : $"coalesce({paths}[{column}], {plain})";
+    }
+
+    /// <summary>Gives an answer's error and warnings the store paths.</summary>
+    public static WorkerFrame Show(WorkerFrame answer) => answer with
+    {
+        Content = answer.Kind == WorkerFrameKind.Failure
+            ? Encoding.UTF8.GetBytes(Inputs.Show(Encoding.UTF8.GetString(answer.Content)))
+            : answer.Content,
+        Warnings = answer.Warnings?.Select(Inputs.Show).ToList(),
+    };
 
     public static bool IsFolder(string path) => Inputs.Listings.ContainsKey(path) && !FolderTables.IsGlob(path);
 

@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using Cluster.Formats;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
 /// <summary>Resolves a table name (a file, glob or folder) to its files. DuckDB itself does not support folders.</summary>
-internal static class FolderTables
+internal static partial class FolderTables
 {
     private static readonly (string Function, string[] Endings)[] Formats =
     [
@@ -37,6 +38,9 @@ internal static class FolderTables
         {
             var stored = StoreFiles.List(path);
             var found = stored ?? (IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : []);
+            if (stored is null && InAnyCase(database, path) is { } all && all.Count > found.Count)
+                (found, areAsNamed) = (all, false);
+
             if (found.Count == 0)
                 return null;
 
@@ -104,6 +108,24 @@ internal static class FolderTables
             RefuseDeltaTable(path, List(database, IsGlob(path) ? path : Path.Combine(path, "**")));
     }
 
+    /// <exception cref="QueryException">DuckDB would skip a file that a glob matches by the rules of Windows.</exception>
+    public static void RefuseOtherCase(DuckDBConnection database, IEnumerable<string> paths)
+    {
+        foreach (var path in paths.Where(path => !StoreFiles.IsStorePath(path)))
+        {
+            if (InAnyCase(database, path)?.Except(List(database, path), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } skipped)
+                throw new QueryException($"{path} would skip {skipped}: with options, a glob is case-sensitive. Write {AnyCase(path)}.");
+        }
+    }
+
+    /// <summary>On Windows, lists a glob's files regardless of their case. Returns null for other paths and systems.</summary>
+    private static IReadOnlyList<string>? InAnyCase(DuckDBConnection database, string path) =>
+        OperatingSystem.IsWindows() && IsGlob(path) ? List(database, AnyCase(path)) : null;
+
+    private static string AnyCase(string glob) => string.Join('\\', glob.Split('/', '\\').Select(name => IsGlob(name)
+        ? LetterOrSet().Replace(name, one => one.Length > 1 ? one.Value : $"[{one.Value.ToLowerInvariant()}{one.Value.ToUpperInvariant()}]")
+        : name));
+
     /// <summary>The silo checks the paths in stores.</summary>
     private static void RefuseDeltaTable(string path, IEnumerable<string> files)
     {
@@ -114,10 +136,14 @@ internal static class FolderTables
     private static string[] Data(string path, IEnumerable<string> files)
     {
         path = path.StartsWith('~') ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + path[1..] : path;
-        string[] data = [.. files.Where(file => DataFiles.IsData(path, file))];
+        var inputs = StoreFiles.Inputs;
+        string[] data = [.. files.Where(file => DataFiles.IsData(inputs.PathOf(path), inputs.PathOf(file)))];
         RefuseDeltaTable(path, data);
         return data;
     }
+
+    [GeneratedRegex(@"\[[^\]]*\]|[a-zA-Z]")]
+    private static partial Regex LetterOrSet();
 }
 
 /// <summary>The files of a table.</summary>

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -153,7 +154,7 @@ internal static partial class JsonTable
     /// <summary>Whether a file is JSON Lines: its first line is a whole object.</summary>
     private static bool HasLines(string file)
     {
-        using var text = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var text = new FileStream(Disk.OpenShared(file), FileAccess.Read);
         var start = new byte[CsvDetection.SampleBytes];
         var lines = start.AsSpan(0, text.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)).TrimStart(" \t\r\n"u8);
         var first = lines[..(lines.IndexOf((byte)'\n') is var end and >= 0 ? end : lines.Length)];
@@ -192,7 +193,7 @@ internal static partial class JsonTable
                 Directory.CreateDirectory(Path.Combine([folder, .. partitions])).FullName, $"{Guid.NewGuid():N}.json");
             System.IO.File.WriteAllText(example, Example);
             return string.Create(CultureInfo.InvariantCulture, $"""
-                SELECT {Select}{(withFileName ? $", {File} AS {TableUses.FileName}" : "")}
+                SELECT {Select}{(withFileName ? $", {StoreFiles.PathIn(File)} AS {TableUses.FileName}" : "")}
                 FROM read_json({Database.List([example, .. Files])}, {Partitions},
                     filename = 'cluster file', maximum_sample_files = {SampleFiles + 1})
                 WHERE {File} <> {Database.Quoted(example)}

@@ -162,8 +162,15 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             .SelectMany(table => ParquetTable.ExpectNaN(text, table, uses)).ToList();
         _isEdited |= options.Count > 0;
         text = TableUses.Replace(text, [.. options, .. edits.Select(edit => (edit.Table.Place, (Func<string, string>)(_ => edit.Token)))]);
+
+        // The parts of a split query select their files by the names of the links.
+        var shown = request.IsTree ? text : LinkColumns.Show(database, text, uses, _sources.ContainsKey, parameters);
         var withFileName = _sources.Where(source => source.Value.HasFileName).Select(source => source.Key).ToHashSet();
-        return withFileName.Count > 0 && uses.HasStar ? TableUses.HideFileName(database, text, withFileName) : text;
+        var hasHidden = withFileName.Count > 0 || shown != text;
+        return hasHidden && uses.HasStar ? TableUses.HideColumns(database, shown, Hidden) : shown;
+
+        IEnumerable<string> Hidden(JsonNode table) =>
+            withFileName.Contains(TableUses.NameOf(table) ?? "") ? [TableUses.FileName] : LinkColumns.HiddenIn(table);
 
         bool MayHideNaN(FoundFiles files) => _inferred[files.Key] is { MayHideNaN: true };
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -59,7 +60,7 @@ internal static partial class SliceTable
 
     private static void Copy(string name, FileSlice slice, string path, long maxBytes)
     {
-        using var file = new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        using var file = Disk.OpenRead(name);
         var csv = slice.Groups[0].Csv;
         var lines = new LineScanner(file, csv);
         lines.PassPreamble();

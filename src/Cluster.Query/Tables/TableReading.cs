@@ -71,7 +71,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         // DuckDB computes a union's first column even for count(*), so that column must not be one that can raise an error.
         var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
         var union = string.Join(" UNION ALL ", Groups.Select(group =>
-            $"SELECT {first}{group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
+            $"SELECT {first}{group.Select}{(withFileName ? $", {StoreFiles.PathIn(FileName)} AS {TableUses.FileName}" : "")} "
             + "FROM " + From($"{group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})")
             + (group.Where is null ? "" : $" WHERE {group.Where}")));
         return Groups.Count > 1 ? $"SELECT * EXCLUDE (\"cluster row\") FROM ({union})" : union;

@@ -91,6 +91,9 @@ internal sealed partial class TableUses
     public static (int Place, Func<string, string> Edit) AddOption(string text, JsonObject call, string option) =>
         (PlaceOf(call)!.Value + Encoding.UTF8.GetByteCount(Written(text, call)) - 1, _ => $", {option}");
 
+    /// <summary>The name of a table or of a table function.</summary>
+    public static string? NameOf(JsonNode table) => Text(table, "table_name") ?? Text(table["function"], "function_name");
+
     public static int? PlaceOf(JsonObject node) =>
         node["query_location"] is JsonValue location && location.TryGetValue<int>(out var place) ? place : null;
 
@@ -99,30 +102,29 @@ internal sealed partial class TableUses
     /// </summary>
     /// <param name="database">Any connection.</param>
     /// <param name="text">The query.</param>
-    /// <param name="sources">The views and macros that have the column.</param>
-    public static string HideFileName(DuckDBConnection database, string text, IReadOnlySet<string> sources)
+    /// <param name="hiddenIn">Returns the columns of a view, macro or subquery that stand for hidden ones.</param>
+    public static string HideColumns(DuckDBConnection database, string text, Func<JsonNode, IEnumerable<string>> hiddenIn)
     {
         var tree = Parse(database, text);
         var stars = (
             from query in Nodes(tree)
             where Text(query, "type") == "SELECT_NODE"
             from table in Joined(query["from_table"]!)
-            let source = Text(table, "table_name") ?? Text(table["function"], "function_name")
-            where source is not null && sources.Contains(source)
-            let alias = Text(table, "alias") is { Length: > 0 } given ? given : source
+            from column in hiddenIn(table)
+            let alias = Text(table, "alias") is { Length: > 0 } given ? given : NameOf(table)
             from star in query.Where(part => part.Key is not ("from_table" or "cte_map")).SelectMany(part => Nodes(part.Value, "subquery"))
             where Text(star, "class") == "STAR" && star["expr"] is null && !IsOrderByAll(star)
             where Text(star, "relation_name") is var of && (of == "" || alias.Equals(of, StringComparison.OrdinalIgnoreCase))
-            select (star, alias, table)).ToList();
+            select (star, alias, table, column)).ToList();
         if (stars.Count == 0)
             return text;
 
-        foreach (var (star, alias, table) in stars)
+        foreach (var (star, alias, table, column) in stars)
         {
             // DuckDB does not name a macro's rows after the macro.
             table["alias"] = alias;
             star["qualified_exclude_list"]!.AsArray().Add(
-                new JsonObject { ["catalog"] = "", ["schema"] = "", ["table"] = alias, ["column"] = FileName });
+                new JsonObject { ["catalog"] = "", ["schema"] = "", ["table"] = alias, ["column"] = column });
         }
 
         // DuckDB would write 0.5e0 back as a decimal.

@@ -32,7 +32,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             $"The statement writes more than {request.SpillBytes >> 20:N0} MiB, which is as much as a silo stages on its disk. "
             + "Write the rows with several statements, or raise Cluster:Sql:SpillBytes of the silos.");
         var written = limit.Run(command, () => output.Format is null ? writer.WriteTable(text) : writer.WriteFile(text));
-        Directory.Move(folder, output.Folder);
+        Disk.MoveFolder(folder, output.Folder);
         return JsonSerializer.SerializeToUtf8Bytes(written);
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -34,12 +35,13 @@ internal sealed class TableFileWriter(
             return [file];
 
         // Outside the folder, its rows do not count twice against the statement's limit.
-        large.MoveTo($"{folder}.parquet");
+        var moved = $"{folder}.parquet";
+        Disk.Replace(large.FullName, moved);
         command.Parameters.Clear();
         var groupRows = Math.Clamp((long)(file.Rows * (fileBytes / 8.0) / large.Length), MinGroupRows, GroupRows);
         var pieces = new TableFileWriter(database, command, [.. columns.Except(partitions)], [], folder, fileBytes)
-            .Copy($"FROM read_parquet({Database.Quoted(large.FullName)}, hive_partitioning = false)", $"divided-{index}", groupRows);
-        large.Delete();
+            .Copy($"FROM read_parquet({Database.Quoted(moved)}, hive_partitioning = false)", $"divided-{index}", groupRows);
+        Disk.Delete(moved);
         return pieces.ConvertAll(piece => piece with { Partition = file.Partition });
     }
 
@@ -53,7 +55,7 @@ internal sealed class TableFileWriter(
         catch (Exception e) when (e is QueryException { Message: TooManyFiles }
             || (e is DuckDBException && e.Message.StartsWith("Out of Memory Error", StringComparison.Ordinal)))
         {
-            Array.ForEach(Directory.GetDirectories(folder), written => Directory.Delete(written, recursive: true));
+            Array.ForEach(Directory.GetDirectories(folder), Disk.DeleteFolder);
             return WriteSorted(query);
         }
     }
@@ -82,20 +84,13 @@ internal sealed class TableFileWriter(
     private List<WrittenFile> Copy(string query, string subfolder, long groupRows = GroupRows)
     {
         var target = Path.Combine(folder, subfolder);
-        var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys})" : $"FILE_SIZE_BYTES {fileBytes}";
 
-        // Random file names, because different partition values can share a folder, such as 'a' and 'A' on Windows.
+        // Partitions get no folders here, because Windows forbids some of the names that DuckDB would give them.
+        var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys}), HIVE_FILE_PATTERN false" : $"FILE_SIZE_BYTES {fileBytes}";
         command.CommandText = $"COPY ({query}) TO {Database.Quoted(target)} "
             + $"(FORMAT parquet, {layout}, ROW_GROUP_SIZE {groupRows}, FILENAME_PATTERN '{{uuid}}', "
             + "WRITE_BLOOM_FILTER false, RETURN_STATS)";
-        try
-        {
-            return WrittenStatistics.Read(database, command, columns, target)
-                .ConvertAll(file => file with { Path = Path.Combine(subfolder, file.Path) });
-        }
-        catch (DuckDBException e) when (partitions.Count > 0 && e.Message.Contains("File name too long", StringComparison.Ordinal))
-        {
-            throw new QueryException("A partition value is too long for a folder name. Shorten it, or partition by another column.");
-        }
+        return WrittenStatistics.Read(database, command, columns, target)
+            .ConvertAll(file => file with { Path = Path.Combine(subfolder, file.Path) });
     }
 }

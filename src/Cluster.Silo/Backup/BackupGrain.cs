@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Cluster.Backup;
 using Cluster.Formats;
 using Cluster.Messaging.Hosting;
+using Cluster.Shared;
 using Cluster.Silo.Stores;
 using Orleans.Placement;
 
@@ -70,7 +71,7 @@ internal sealed class BackupGrain(BackupSource source, StoredBackups stored, Res
     public Task RestoreAsync(bool replace, long tokensAbove, CancellationToken cancellationToken) => RunAsync(async () =>
     {
         await using (var upload = _upload ?? throw Interrupted())
-            upload.Flush(flushToDisk: true);
+            Disk.Flush(upload);
         _upload = null;
         await seed.RestoreAsync(Id, replace, tokensAbove, _copies, cancellationToken);
     });

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Registers.Protocol;
+using Cluster.Shared;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Hosting;
@@ -9,7 +10,6 @@ using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
 using Cluster.Silo.Tables;
-using Cluster.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Silo.Backup;
@@ -58,14 +58,14 @@ internal sealed class StagedState(string registerFolder, Guid id)
     {
         var replaced = Directory.CreateDirectory(Beside(registerFolder, ".replaced")).FullName;
         var to = Path.Combine(replaced, now.ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture));
-        Directory.Move(registerFolder, to);
-        FolderSync.Flush(replaced);
-        FolderSync.Flush(Path.GetDirectoryName(registerFolder)!);
+        Disk.MoveFolder(registerFolder, to);
+        Disk.FlushFolder(replaced);
+        Disk.FlushFolder(Path.GetDirectoryName(registerFolder)!);
         return to;
     }
 
     /// <summary>Deletes all staged states next to a silo's register folder.</summary>
-    public static void DeleteAll(string registerFolder) => Delete(Beside(registerFolder, ".restore"));
+    public static void DeleteAll(string registerFolder) => Disk.DeleteFolder(Beside(registerFolder, ".restore"));
 
     public FileStream CreateBackup()
     {
@@ -77,7 +77,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
     {
         using var file = new FileStream(CatalogPath, FileMode.CreateNew);
         file.Write(Encoding.UTF8.GetBytes(json));
-        file.Flush(flushToDisk: true);
+        Disk.Flush(file);
     }
 
     /// <summary>Builds the log and the map from the backup file, and flushes them to disk.</summary>
@@ -109,22 +109,22 @@ internal sealed class StagedState(string registerFolder, Guid id)
         await using (var file = new FileStream(LocksPath, FileMode.CreateNew))
         {
             await JsonSerializer.SerializeAsync(file, raiseLocks(locks), cancellationToken: cancellationToken);
-            file.Flush(flushToDisk: true);
+            Disk.Flush(file);
         }
 
         foreach (var folder in (string[])[".", "..", "../..", "../../.."])
-            FolderSync.Flush(Path.GetFullPath(folder, _folder));
+            Disk.FlushFolder(Path.GetFullPath(folder, _folder));
     }
 
     /// <summary>Moves the log to the silo's register folder, which must not exist.</summary>
     public void PutInPlace()
     {
-        Directory.Move(LogPath, registerFolder);
-        FolderSync.Flush(Path.GetDirectoryName(registerFolder)!);
-        FolderSync.Flush(_folder);
+        Disk.MoveFolder(LogPath, registerFolder);
+        Disk.FlushFolder(Path.GetDirectoryName(registerFolder)!);
+        Disk.FlushFolder(_folder);
     }
 
-    public void Delete() => Delete(_folder);
+    public void Delete() => Disk.DeleteFolder(_folder);
 
     /// <summary>In-memory shards start empty, and the master assigns their members.</summary>
     private static RegisterMap MapOf(ReplicaMember seed, long floor)
@@ -139,12 +139,6 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     private static string Beside(string registerFolder, string name) =>
         Path.Combine(Path.GetDirectoryName(registerFolder)!, name, Path.GetFileName(registerFolder));
-
-    private static void Delete(string folder)
-    {
-        if (Directory.Exists(folder))
-            Directory.Delete(folder, recursive: true);
-    }
 
     private IEnumerable<(byte Stream, byte[] Record)> LogRecords(long floor, List<BackupContent.LockShard> locks)
     {

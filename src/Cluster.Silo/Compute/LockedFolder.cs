@@ -1,8 +1,10 @@
+using Cluster.Shared;
+
 namespace Cluster.Silo.Compute;
 
 /// <summary>
 /// A temporary folder that is created on first use and deleted when the silo stops. Folders left by killed processes are recognized by
-/// their unlocked lock file, and are deleted too.
+/// the unlocked lock file beside them, and are deleted too.
 /// </summary>
 internal sealed class LockedFolder(string root) : IDisposable
 {
@@ -45,45 +47,37 @@ internal sealed class LockedFolder(string root) : IDisposable
         foreach (var left in Directory.EnumerateDirectories(root))
             DeleteIfLeft(left);
 
-        // Take the lock before giving the folder its final name, so that no other process mistakes it for an orphan.
+        // The lock comes first, so that no other process mistakes the folder for an orphan.
         var folder = Path.Combine(root, Guid.NewGuid().ToString("N"));
-        var making = folder + ".new";
+        _lock = new FileStream(folder + LockName, FileMode.CreateNew, FileAccess.Write, FileShare.None);
         _ = OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(making)
-            : Directory.CreateDirectory(making, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        _lock = new FileStream(Path.Combine(making, LockName), FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        Directory.Move(making, folder);
+            ? Directory.CreateDirectory(folder)
+            : Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         return folder;
     }
 
     private static void DeleteIfLeft(string folder)
     {
-        var lockFile = Path.Combine(folder, LockName);
-
-        // Skip folders that are being created: the lock file exists briefly before its owner locks it.
+        // Releases up to 0.4.0 have the lock file inside, and give the folder its name after they have locked it.
+        var lockFile = File.Exists(folder + LockName) ? folder + LockName : Path.Combine(folder, LockName);
         if (!File.Exists(lockFile) || folder.EndsWith(".new", StringComparison.Ordinal))
             return;
 
         try
         {
-            using (new FileStream(lockFile, FileMode.Open, FileAccess.Write, FileShare.None))
-                Delete(folder);
+            new FileStream(lockFile, FileMode.Open, FileAccess.Write, FileShare.None).Dispose();
+            Delete(folder);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Another silo holds the lock and uses the folder.
+            // Another silo holds the lock and uses the folder, or is deleting it.
         }
     }
 
     private static void Delete(string folder)
     {
-        try
-        {
-            Directory.Delete(folder, recursive: true);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            // Another silo on this machine deleted the orphaned folder first.
-        }
+        Disk.DeleteFolder(folder);
+        if (File.Exists(folder + LockName))
+            Disk.Delete(folder + LockName);
     }
 }

@@ -10,6 +10,7 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
 {
     private const string ReadSetting = $"{ClusterFilesOptions.SectionName}:{nameof(ClusterFilesOptions.Folders)}";
     private const string WriteSetting = $"{ClusterFilesOptions.SectionName}:{nameof(ClusterFilesOptions.WritableFolders)}";
+    private const string NoDrive = @"the silo runs on Windows, where an absolute path begins with a drive, as in C:\data.";
 
     /// <summary>The folders that may be read; none means all.</summary>
     public IReadOnlyList<string> Folders { get; } = [.. options.Folders.Select(Path.GetFullPath)];
@@ -35,9 +36,9 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
     public void CheckRead(params IEnumerable<string> paths)
     {
         var rules = new PathRules(Protected, (ReadSetting, Folders), ("Cluster:Sql:Folders", QueryFolders));
-        foreach (var path in paths.Where(Path.IsPathFullyQualified))
+        foreach (var path in paths.Where(Path.IsPathRooted))
         {
-            if (rules.Refusal(RealPath.Of(Path.GetFullPath(path))) is { } reason)
+            if ((Path.IsPathFullyQualified(path) ? rules.Refusal(RealPath.Of(Path.GetFullPath(path))) : NoDrive) is { } reason)
                 throw new InputException($"The input {path} may not be read: {reason}", new UnauthorizedAccessException(reason));
         }
     }

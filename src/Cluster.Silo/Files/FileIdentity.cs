@@ -3,8 +3,8 @@ using Cluster.Formats;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// Identifies a file regardless of its name. On Linux this is the device and inode, which hard and symbolic links share. Elsewhere it is
-/// the path with all symbolic links resolved.
+/// Identifies a file regardless of its name. This is the device and inode, which hard and symbolic links share. Without a
+/// <see cref="FileStatus"/>, it is the path with all symbolic links resolved.
 /// </summary>
 internal readonly record struct FileIdentity(ulong Device, ulong Inode, string? Path)
 {

@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json.Serialization;
+using Cluster.Shared;
 using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
@@ -156,7 +157,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     /// <summary>Opens the file for large reads, without <see cref="ThrowIfChanged"/>.</summary>
     /// <exception cref="InputException">The file cannot be opened.</exception>
     public Stream OpenUnbuffered() => Guard(() => Reader?.Open(this)
-        ?? new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.SequentialScan));
+        ?? Disk.OpenRead(Path, FileOptions.SequentialScan));
 
     /// <summary>Fills a buffer from an offset, and returns the number of bytes. It reads less only at the end of the file.</summary>
     /// <exception cref="InputException">The file cannot be read.</exception>

@@ -210,7 +210,7 @@ internal static class InputListing
         {
             foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos("*", Everything))
             {
-                if (entry is FileInfo && Matches(segment, entry.Name))
+                if (entry is FileInfo && Matches(segment, entry.Name, OperatingSystem.IsWindows()))
                     yield return entry.FullName;
             }
         }
@@ -225,12 +225,12 @@ internal static class InputListing
         }
 
         return new DirectoryInfo(folder).EnumerateDirectories("*", Everything)
-            .Where(below => Matches(segment, below.Name) && below.LinkTarget is null)
+            .Where(below => Matches(segment, below.Name, OperatingSystem.IsWindows()) && below.LinkTarget is null)
             .Select(below => below.FullName);
     }
 
     /// <summary>As in a shell, only a pattern with a leading dot matches a name with a leading dot.</summary>
-    public static bool Matches(string segment, string name) =>
+    public static bool Matches(string segment, string name, bool ignoreCase = false) =>
         name.StartsWith('.') == segment.StartsWith('.')
-        && FileSystemName.MatchesSimpleExpression(segment.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);
+        && FileSystemName.MatchesSimpleExpression(segment.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase);
 }

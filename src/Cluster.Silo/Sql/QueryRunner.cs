@@ -68,9 +68,14 @@ internal sealed class QueryRunner(
         var answer = bound.StreamViews.Count > 0
             ? Answer(await AskWithViewsAsync(bound, cancellationToken).ConfigureAwait(false), $"{Whole}it reads a stream's view.")
             : await AnswerAsync(bound.Question, write, null, silos, cancellationToken).ConfigureAwait(false);
+        var inputs = bound.Question.Inputs ?? new();
         return answer with
         {
-            Plan = answer.Plan! with { Reason = answer.Plan.Reason + bound.Notes },
+            Plan = answer.Plan! with
+            {
+                Reason = inputs.Show(answer.Plan.Reason) + bound.Notes,
+                Parts = answer.Plan.Parts.Select(part => part with { Reads = inputs.Show(part.Reads) }).ToArray(),
+            },
             ReadsTables = bound.Question.Inputs?.Tables.Count > 0,
             Warnings = [.. answer.Warnings ?? [], .. bound.Warnings],
             Error = answer.Error is { } error && bound.Question.Text != question.Text

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cluster.Storage;
+using Cluster.Shared;
 
 namespace Cluster.Silo.Storage;
 
@@ -28,16 +28,16 @@ internal static class StorageFormatFile
         {
             writer.Write($"{StorageFormat.Current}\n");
             writer.Flush();
-            stream.Flush(flushToDisk: true);
+            Disk.Flush(stream);
         }
 
-        File.Move(written, file, overwrite: true);
-        FolderSync.Flush(folder);
+        Disk.Replace(written, file);
+        Disk.FlushFolder(folder);
     }
 
     private static int Parse(string file)
     {
-        var text = File.ReadAllText(file).Trim();
+        var text = Disk.ReadText(file).Trim();
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var format) && format > 0
             ? format
             : throw new ClusterException(

@@ -1,13 +1,11 @@
-using System.Runtime.InteropServices;
-using Cluster.Storage;
+using Cluster.Shared;
+
 
 namespace Cluster.Silo.Stores;
 
 /// <summary>Moves and deletes files durably. Below a root, a folder exists only while it has files, as in a bucket.</summary>
-internal static partial class AtomicFile
+internal static class AtomicFile
 {
-    private const int NoEntry = 2;
-    private const int Exists = 17;
     private const int Attempts = 20;
 
     /// <summary>Returns false if the target exists and <paramref name="overwrite"/> is false.</summary>
@@ -18,11 +16,14 @@ internal static partial class AtomicFile
             try
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-                var isMoved = TryMove(source, target, overwrite);
+                if (overwrite)
+                    Disk.Replace(source, target);
+
+                var isMoved = overwrite || Disk.TryMove(source, target);
                 FlushFolders(target, root);
                 return isMoved;
             }
-            catch (IOException) when (attempt < Attempts && File.Exists(source))
+            catch (IOException e) when (e is not FileInUseException && attempt < Attempts && File.Exists(source))
             {
                 // A concurrent deletion may have removed the folder while it was empty.
             }
@@ -34,21 +35,17 @@ internal static partial class AtomicFile
         try
         {
             if (!Directory.Exists(path))
-                File.Delete(path);
+                Disk.Delete(path);
         }
         catch (DirectoryNotFoundException)
         {
             return;
         }
 
-        try
+        foreach (var folder in Folders(path, root).SkipLast(1))
         {
-            Folders(path, root).SkipLast(1).TakeWhile(folder => new DirectoryInfo(folder).LinkTarget is null).ToList()
-                .ForEach(Directory.Delete);
-        }
-        catch (IOException)
-        {
-            // The folder has other files, or a concurrent deletion removed it.
+            if (new DirectoryInfo(folder).LinkTarget is not null || !Disk.TryDeleteEmptyFolder(folder))
+                break;
         }
 
         FlushFolders(path, root);
@@ -60,9 +57,9 @@ internal static partial class AtomicFile
         {
             try
             {
-                FolderSync.Flush(folder);
+                Disk.FlushFolder(folder);
             }
-            catch (IOException e) when (e.HResult == NoEntry)
+            catch (DirectoryNotFoundException)
             {
                 // The folder was deleted. Flushing its parent makes that durable.
             }
@@ -75,29 +72,4 @@ internal static partial class AtomicFile
         for (var folder = Path.GetDirectoryName(path); folder?.Length >= root.Length; folder = Path.GetDirectoryName(folder))
             yield return folder;
     }
-
-    private static bool TryMove(string source, string target, bool overwrite)
-    {
-        if (overwrite || OperatingSystem.IsWindows())
-        {
-            try
-            {
-                File.Move(source, target, overwrite);
-                return true;
-            }
-            catch (IOException) when (!overwrite && File.Exists(target))
-            {
-                return false;
-            }
-        }
-
-        // On Unix, File.Move checks for the target and then renames, so two racing writers can both succeed.
-        var error = Link(source, target) == 0 ? 0 : Marshal.GetLastPInvokeError();
-        File.Delete(error is 0 or Exists ? source : throw new IOException(Marshal.GetPInvokeErrorMessage(error), error));
-        return error == 0;
-    }
-
-    [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    public static partial int Link(string existing, string created);
 }

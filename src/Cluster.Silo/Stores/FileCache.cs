@@ -1,3 +1,4 @@
+using Cluster.Shared;
 using Cluster.Silo.Compute;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -87,7 +88,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
             {
                 MakeRoom(path, file.Length);
                 var ending = string.Concat(file.Key.TakeLast(24).Select(c => char.IsAsciiLetterOrDigit(c) || c == '.' ? c : '_'));
-                node = new(new Entry(path, file, Path.Combine(Folder, $"{Guid.NewGuid():N}-{ending}")));
+                node = new(new Entry(path, file, Path.Combine(Folder, $"{Guid.NewGuid():N}-{ending.TrimEnd('.')}")));
                 _entries.Add((path, file.Version, file.Length), node);
                 _bytes += file.Length;
             }
@@ -121,7 +122,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
 
         while (_bytes + length > capacity && _unused.First is { Value: var oldest })
         {
-            File.Delete(oldest.Copy);
+            Disk.Delete(oldest.Copy);
             _unused.RemoveFirst();
             _entries.Remove((oldest.Path, oldest.File.Version, oldest.File.Length));
             _bytes -= oldest.File.Length;
@@ -164,7 +165,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         try
         {
             using var source = await store.OpenAsync(file, range.Start, range.End - range.Start, cancellationToken).ConfigureAwait(false);
-            using var target = new FileStream(copy, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+            using var target = new FileStream(Disk.OpenShared(copy, FileMode.OpenOrCreate, FileAccess.Write), FileAccess.Write, 0);
             target.Position = range.Start;
             await source.CopyToAsync(target, 1 << 20, cancellationToken).ConfigureAwait(false);
             Interlocked.Add(ref _fetchedBytes, range.End - range.Start);

@@ -31,6 +31,12 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
             throw new StoreException($"The path {PathOf(key)} is invalid: {problem}");
     }
 
+    public void CheckChange(string key)
+    {
+        if (driver.ProblemOf(key) is { } problem)
+            throw new StoreException($"{PathOf(key)} cannot be changed: {problem}");
+    }
+
     /// <summary>Lists all files whose keys start with a prefix, sorted by key.</summary>
     public Task<IReadOnlyList<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken) =>
         ListAsync(prefix, recursive: true, file => !file.IsFolder, cancellationToken);
@@ -237,6 +243,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     private async Task<T> WriteAsync<T>(string key, Func<Task<T>> request, CancellationToken cancellationToken)
     {
         CheckKey(key);
+        CheckChange(key);
         await CheckWritableAsync(cancellationToken).ConfigureAwait(false);
         return await CallAsync(key, "written", request, cancellationToken).ConfigureAwait(false);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -10,7 +11,6 @@ namespace Cluster.Silo.Stores;
 /// <summary>A store in a folder. A file is written in the reserved subfolder, flushed, and then moved to its name.</summary>
 internal sealed class FolderDriver : IStoreDriver
 {
-    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(7);
 
     private readonly string _root;
@@ -31,7 +31,8 @@ internal sealed class FolderDriver : IStoreDriver
     public IAsyncEnumerable<StoredFile> ListAsync(string prefix, bool recursive, CancellationToken cancellationToken) =>
         List(prefix, recursive, cancellationToken).ToAsyncEnumerable();
 
-    public Task<StoredFile?> FindAsync(string key, CancellationToken cancellationToken) => Task.FromResult(Find(key, PathOf(key)));
+    public Task<StoredFile?> FindAsync(string key, CancellationToken cancellationToken) =>
+        Task.FromResult(IsForbidden(key) ? null : Find(key, PathOf(key)));
 
     public Task<Stream?> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken)
     {
@@ -54,7 +55,7 @@ internal sealed class FolderDriver : IStoreDriver
             }
             finally
             {
-                File.Delete(Staged(key, id));
+                Disk.Delete(Staged(key, id));
             }
         },
         cancellationToken);
@@ -65,6 +66,23 @@ internal sealed class FolderDriver : IStoreDriver
         return true;
     }
 
+    /// <summary>
+    /// Where case is ignored, another spelling would change a file that the rules for tables and programs protect by its name. A partition
+    /// is exempt, because a table that was copied from Linux may have several spellings in one folder.
+    /// </summary>
+    public string? ProblemOf(string key)
+    {
+        if (IsForbidden(key))
+            return $"{WindowsNames.Rule}. Choose another name.";
+
+        return PathRules.IgnoresCase && OtherSpelling(key, name => !name.Contains('=')) is { } other
+            ? $"the store has {other}, and its file system cannot tell the two names apart. Use that spelling."
+            : null;
+    }
+
+    public bool TryClaimFolder(string folder) => !PathRules.IgnoresCase
+        || (Directory.CreateDirectory(PathOf(folder)).Exists && OtherSpelling(folder, name => name.Contains('=')) is null);
+
     public Task DeleteAsync(string key, CancellationToken cancellationToken) => Task.Run(
         () => AtomicFile.Delete(PathOf(key), key.StartsWith($"{StoreKeys.Reserved}/", StringComparison.Ordinal) ? _staging : _root),
         cancellationToken);
@@ -74,7 +92,7 @@ internal sealed class FolderDriver : IStoreDriver
         var id = Begin(key);
         var abandoned = (_time.GetUtcNow() - AbandonedAfter).UtcDateTime;
         foreach (var file in new DirectoryInfo(_staging).GetFiles().Where(file => file.Exists && file.LastWriteTimeUtc < abandoned))
-            file.Delete();
+            Disk.Delete(file.FullName);
 
         return Task.FromResult(id);
     }
@@ -91,7 +109,7 @@ internal sealed class FolderDriver : IStoreDriver
         Task.Run(() => Complete(key, uploadId, tags), cancellationToken);
 
     public Task AbortAsync(string key, string uploadId, CancellationToken cancellationToken) =>
-        Task.Run(() => File.Delete(Staged(key, uploadId)), cancellationToken);
+        Task.Run(() => Disk.Delete(Staged(key, uploadId)), cancellationToken);
 
     public Task<IReadOnlyList<string>> ListUploadsAsync(string key, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<string>>([.. Directory.GetFiles(_staging, $"{Hash(key)}.*").Select(f => Path.GetExtension(f)[1..])]);
@@ -99,6 +117,9 @@ internal sealed class FolderDriver : IStoreDriver
     /// <summary>A reader ends early when its file changes. The retry then finds the new version.</summary>
     public int? StatusOf(Exception failure) =>
         failure is EndOfStreamException ? 0 : failure is IOException or UnauthorizedAccessException ? 400 : null;
+
+    /// <summary>No file can have such a key, which may also be a glob.</summary>
+    private static bool IsForbidden(string key) => Disk.HasWindowsRules && key.Split('/').Any(WindowsNames.IsForbidden);
 
     private static string Hash(string key) => Convert.ToHexString(XxHash128.Hash(Encoding.UTF8.GetBytes(key)));
 
@@ -131,7 +152,7 @@ internal sealed class FolderDriver : IStoreDriver
         {
             // Opening a pipe would block.
             return (FileStatus.Of(path)?.IsRegular ?? (OperatingSystem.IsLinux() || File.Exists(path)))
-                ? File.OpenHandle(path, share: Shared)
+                ? Disk.OpenShared(path)
                 : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
@@ -157,7 +178,7 @@ internal sealed class FolderDriver : IStoreDriver
     private IEnumerable<StoredFile> List(string prefix, bool recursive, CancellationToken cancellationToken)
     {
         var folder = prefix[..(prefix.LastIndexOf('/') + 1)];
-        foreach (var entry in Entries(PathOf(folder)))
+        foreach (var entry in IsForbidden(folder) ? [] : Entries(PathOf(folder)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var key = folder + entry.Name;
@@ -172,6 +193,24 @@ internal sealed class FolderDriver : IStoreDriver
             foreach (var file in found)
                 yield return file;
         }
+    }
+
+    /// <summary>Finds the first name in a key that opens an entry of another name.</summary>
+    private string? OtherSpelling(string key, Func<string, bool> isChecked)
+    {
+        var folder = _root;
+        foreach (var name in key.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (!Path.Exists(Path.Join(folder, name)))
+                break;
+
+            if (isChecked(name) && RealPath.NameOf(Path.Join(folder, name)) is var real && real != name)
+                return real;
+
+            folder = Path.Join(folder, name);
+        }
+
+        return null;
     }
 
     private string PathOf(string key)
@@ -191,16 +230,16 @@ internal sealed class FolderDriver : IStoreDriver
     {
         Directory.CreateDirectory(_staging);
         var id = $"{_time.GetUtcNow().UtcTicks:x15}{Guid.NewGuid():N}";
-        File.OpenHandle(Staged(key, id), FileMode.CreateNew, FileAccess.Write, Shared).Dispose();
+        Disk.OpenShared(Staged(key, id), FileMode.CreateNew, FileAccess.Write).Dispose();
         return id;
     }
 
     private void Write(string key, string uploadId, long offset, ReadOnlySpan<byte> content)
     {
-        using var file = File.OpenHandle(Staged(key, uploadId), FileMode.Open, FileAccess.Write, Shared);
+        using var file = Disk.OpenShared(Staged(key, uploadId), FileMode.Open, FileAccess.Write);
         RandomAccess.Write(file, content, offset);
         File.SetLastWriteTimeUtc(file, TimeOf(uploadId));
-        RandomAccess.FlushToDisk(file);
+        Disk.Flush(file);
     }
 
     private bool Complete(string key, string uploadId, IReadOnlyList<string> tags)

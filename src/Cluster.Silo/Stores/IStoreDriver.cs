@@ -34,6 +34,12 @@ internal interface IStoreDriver
     /// <summary>Sets a file's modification time. Returns false if the store cannot, as most cannot.</summary>
     bool TrySetModified(string key, DateTimeOffset time) => false;
 
+    /// <summary>Returns why this store cannot write or delete a valid key, or null.</summary>
+    string? ProblemOf(string key) => null;
+
+    /// <summary>Reserves the spelling of a partition's folder. Returns false if the store ignores case and has another.</summary>
+    bool TryClaimFolder(string folder) => true;
+
     Task DeleteAsync(string key, CancellationToken cancellationToken);
 
     /// <summary>Deletes a folder and its subfolders if they have no files. In most stores, a folder vanishes with its last file.</summary>

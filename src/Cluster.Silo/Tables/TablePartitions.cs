@@ -3,6 +3,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
+using Cluster.Shared;
+using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Tables;
 
@@ -43,11 +45,21 @@ internal static partial class TablePartitions
         _ => Convert.ToString(value, CultureInfo.InvariantCulture),
     };
 
-    /// <summary>A path that no other writer uses.</summary>
+    /// <summary>A path below a table's root that no other writer uses.</summary>
     public static string NewPath(
-        TableSchema schema, IReadOnlyDictionary<string, string?> values, string stem = BatchStem, string? tag = null) =>
-        string.Concat(schema.PartitionColumns.Select(name => $"{EscapeName(name)}={EscapeValue(values[name] ?? Null)}/"))
-            + $"{stem}-{tag ?? NewTag()}{NewTag()}.parquet";
+        FileStore store, string root, IReadOnlyList<string> columns, IReadOnlyDictionary<string, string?> values, string stem = BatchStem,
+        string? tag = null)
+    {
+        // On Windows and macOS, the files of 'paris' would land in the folder of 'Paris', and other readers would get that value.
+        var folder = Folder(EscapeValue);
+        if (folder.Length > 0 && !store.Driver.TryClaimFolder(root + folder))
+            folder = Folder(text => text == Null ? text : string.Concat(Encoding.UTF8.GetBytes(text).Select(code => $"%{code:X2}")));
+
+        return $"{folder}{stem}-{tag ?? NewTag()}{NewTag()}.parquet";
+
+        string Folder(Func<string, string> escape) =>
+            string.Concat(columns.Select(name => $"{WindowsNames.Escape($"{EscapeName(name)}={escape(values[name] ?? Null)}")}/"));
+    }
 
     /// <summary>Half of a file's random name. A write that gives all its files the same first half can find them in a listing.</summary>
     public static string NewTag() => RandomNumberGenerator.GetHexString(16, lowercase: true);

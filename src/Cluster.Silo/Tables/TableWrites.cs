@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Shared;
 
 namespace Cluster.Silo.Tables;
 
@@ -130,7 +131,8 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
     {
         var taken = catalog.Entries.Select(entry => entry.Location).Concat(catalog.Retired).ToHashSet();
         var candidates = location is null
-            ? Enumerable.Range(1, int.MaxValue).Select(n => $"{ManagedRoot}{name.ToLowerInvariant()}{(n > 1 ? $"-{n}" : "")}")
+            ? Enumerable.Range(1, int.MaxValue).Select(n => $"{name.ToLowerInvariant()}{(n > 1 ? $"-{n}" : "")}")
+                .Where(folder => !WindowsNames.IsForbidden(folder)).Select(folder => ManagedRoot + folder)
             : [location];
         foreach (var log in candidates.Select(tables.LogOf).Where(log => !taken.Contains(log.Location)))
         {

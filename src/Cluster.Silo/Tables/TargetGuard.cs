@@ -18,6 +18,7 @@ internal sealed class TargetGuard(TableCatalog catalog)
 
     public async Task CheckDeleteAsync(FileStore store, string key, CancellationToken cancellationToken)
     {
+        store.CheckChange(key);
         await store.CheckWritableAsync(cancellationToken);
         var path = store.PathOf(key);
         var entries = await catalog.ListAsync(cancellationToken);

@@ -1,5 +1,5 @@
 using Cluster.Messaging.Hosting;
-using Cluster.Storage;
+using Cluster.Shared;
 
 namespace Cluster.Backup;
 
@@ -33,8 +33,8 @@ public sealed partial class ClusterBackups
         try
         {
             var summary = await DownloadAsync(grain, temporary, progress, cancellationToken).ConfigureAwait(false);
-            File.Move(temporary, path, overwrite: true);
-            FolderSync.Flush(Path.GetDirectoryName(path)!);
+            Disk.Replace(temporary, path);
+            Disk.FlushFolder(Path.GetDirectoryName(path)!);
             return summary;
         }
         catch (OutcomeUnknownException lost)
@@ -44,7 +44,7 @@ public sealed partial class ClusterBackups
         finally
         {
             if (File.Exists(temporary))
-                File.Delete(temporary);
+                Disk.Delete(temporary);
             await grain.EndAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -187,17 +187,14 @@ public sealed partial class ClusterBackups
     private static async Task<BackupSummary> DownloadAsync(
         IBackupGrain grain, string path, IProgress<long>? progress, CancellationToken cancellationToken)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var file = new FileStream(path, options);
+        using var file = Disk.CreatePrivate(path);
         while (await grain.ReadAsync(file.Position).WaitAsync(cancellationToken).ConfigureAwait(false) is { Length: > 0 } piece)
         {
             await file.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
             progress?.Report(file.Position);
         }
 
-        file.Flush(flushToDisk: true);
+        Disk.Flush(file);
         return await BackupFile.VerifyAsync(file, "The backup that arrived", cancellationToken).ConfigureAwait(false);
     }
 

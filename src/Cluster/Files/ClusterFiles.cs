@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Shared;
 
 namespace Cluster.Files;
 
@@ -141,15 +142,15 @@ public sealed class ClusterFiles
                     progress?.Report(output.Position);
                 }
 
-                output.Flush(flushToDisk: true);
+                Disk.Flush(output);
             }
 
-            File.Move(partial, target, overwrite: true);
+            Disk.Replace(partial, target);
             return file;
         }
         finally
         {
-            File.Delete(partial);
+            Disk.Delete(partial);
         }
     }
 

@@ -115,7 +115,7 @@ public sealed partial class EventStream<T>
     public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every, TimeZoneInfo zone)
     {
         ArgumentNullException.ThrowIfNull(zone);
-        return TimeZoneInfo.TryFindSystemTimeZoneById(zone.Id, out _)
+        return WindowSettings.FindZone(zone.Id) is not null
             ? Window(Sliding(size, every) with { Zone = zone.Id })
             : throw new ArgumentException(
                 $"The silos find a zone by its id, and '{zone.Id}' is not one. Use one such as Europe/Berlin.", nameof(zone));

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Shared;
@@ -5,17 +7,55 @@ using Cluster.Shared;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>A query's inputs in stores. One silo lists them once, so that every part reads the same versions.</summary>
+/// <remarks>
+/// A worker knows a file by the name of its link, a relative path that every system allows: <c>store;//main/a.csv</c> for
+/// <c>store://main/a.csv</c>. The name keeps the extension, the folders of partitions and, for the marks in errors, the length.
+/// </remarks>
 internal sealed class QueryInputs
 {
+    public const string LinkScheme = "store;";
+    public const string PathScheme = "store:";
+
+    private readonly Dictionary<string, string> _namesInAnyCase = new(StringComparer.OrdinalIgnoreCase);
     private byte[]? _bytes;
 
-    /// <summary>The files by store path.</summary>
+    /// <summary>The files by the names of their links.</summary>
     public Dictionary<string, PinnedFile> Files { get; init; } = [];
 
-    /// <summary>The store paths of the files in each folder or glob.</summary>
+    /// <summary>The links of the files in each folder or glob, by its <see cref="PlainName"/>.</summary>
     public Dictionary<string, string[]> Listings { get; init; } = [];
 
     public List<PinnedTable> Tables { get; init; } = [];
+
+    public static bool IsLink(string name) => name.StartsWith(LinkScheme, StringComparison.Ordinal);
+
+    public static string PlainName(string path) => LinkScheme + path[PathScheme.Length..];
+
+    /// <summary>Adds a file and returns the name of its link. If the query names a file twice, the first version holds.</summary>
+    public string Pin(string path, PinnedFile file)
+    {
+        // DuckDB would expand a bracket as a glob, and read a1.csv instead of a[1].csv.
+        var plain = PlainName(path);
+        var name = string.Join('/', plain.Split('/').Select(WindowsNames.Escape)).Replace("[", "%5B", StringComparison.Ordinal);
+        if (name != plain || (!_namesInAnyCase.TryAdd(name, name) && _namesInAnyCase[name] != name))
+        {
+            name = name.Insert(LinkScheme.Length, Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(path)), 0, 8));
+            file = file with { Path = path };
+        }
+
+        Files.TryAdd(name, file);
+        return name;
+    }
+
+    /// <summary>Returns the store path of a link or a listing. Returns other names as they are.</summary>
+    public string PathOf(string name) =>
+        Files.GetValueOrDefault(name)?.Path ?? (IsLink(name) ? PathScheme + name[LinkScheme.Length..] : name);
+
+    /// <summary>Replaces the names of links in a message by their store paths.</summary>
+    public string Show(string text) => !text.Contains(LinkScheme, StringComparison.Ordinal) ? text : Files
+        .Where(file => file.Value.Path is not null)
+        .Aggregate(text, (shown, file) => shown.Replace(file.Key, file.Value.Path, StringComparison.Ordinal))
+        .Replace($"{LinkScheme}/", $"{PathScheme}/", StringComparison.Ordinal);
 
     /// <summary>The same inputs with empty tables.</summary>
     public QueryInputs WithoutRows() =>
@@ -28,7 +68,7 @@ internal sealed class QueryInputs
 }
 
 /// <summary>A worker's request for files of its inputs.</summary>
-/// <param name="Paths">Their store paths.</param>
+/// <param name="Paths">The names of their links.</param>
 /// <param name="Without">The columns of Parquet files that will not be read; null if only the footers will.</param>
 internal sealed record FileFetch(string[] Paths, string[]? Without)
 {
@@ -37,7 +77,12 @@ internal sealed record FileFetch(string[] Paths, string[]? Without)
 }
 
 /// <summary>One version of a file in a store.</summary>
-internal sealed record PinnedFile(long Length, DateTimeOffset Modified, string Version);
+internal sealed record PinnedFile(long Length, DateTimeOffset Modified, string Version)
+{
+    /// <summary>Its store path, if its link does not have the <see cref="QueryInputs.PlainName"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Path { get; init; }
+}
 
 /// <summary>One version of a catalog table, without the files that the query's filters rule out.</summary>
 /// <param name="Name">Its name in the query's text.</param>
@@ -61,7 +106,7 @@ internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[]
     internal bool IsPlain => Stored is null && Array.TrueForAll(Files, file => file is { FirstPosition: null, Deleted: null });
 }
 
-/// <summary>A file of a table: its store path, its number of rows if known, and its value for each partition column.</summary>
+/// <summary>A file of a table: its link, its number of rows if known, and its value for each partition column.</summary>
 internal sealed record PinnedTableFile(string Path, long? Rows, string?[] Partition)
 {
     /// <summary>See <see cref="PinnedTable.Position"/>.</summary>

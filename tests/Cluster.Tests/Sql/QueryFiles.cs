@@ -13,8 +13,8 @@ internal static class QueryFiles
 
     public static string Csv { get; } = Path.Combine(Folder, "flights.csv");
 
-    public static string Worker { get; } =
-        typeof(QueryFiles).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "QueryWorker").Value!;
+    public static string Worker { get; } = Path.GetFullPath(
+        typeof(QueryFiles).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "QueryWorker").Value!);
 
     /// <summary>The flights, parsed in plain C#.</summary>
     public static IReadOnlyList<Flight> Flights { get; } =

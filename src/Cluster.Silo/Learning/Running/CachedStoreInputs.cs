@@ -1,4 +1,5 @@
 using Cluster.Learning.Training;
+using Cluster.Shared;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 
@@ -28,7 +29,7 @@ internal sealed class CachedStoreInputs(FileStores stores, FileCache cache) : IS
         }
     }
 
-    private sealed class PinnedStream(CachedFile copy) : FileStream(copy.Path, FileMode.Open, FileAccess.Read, FileShare.Read, 0)
+    private sealed class PinnedStream(CachedFile copy) : FileStream(Disk.OpenShared(copy.Path), FileAccess.Read, bufferSize: 0)
     {
         protected override void Dispose(bool disposing)
         {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Shared;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
@@ -30,7 +31,7 @@ internal static class TestClusterFolders
         {
             try
             {
-                root.Delete(recursive: true);
+                Disk.DeleteFolder(root.FullName);
             }
             catch (IOException)
             {

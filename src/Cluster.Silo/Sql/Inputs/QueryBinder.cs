@@ -81,7 +81,6 @@ internal sealed class QueryBinder
     {
         _tables.TimeOf = time => TimeOfAsync(_workers, question with { Text = time }, cancellationToken);
         var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
-        _listing.CheckNames();
         var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
         var readsStores = _inputs.Files.Count + _inputs.Tables.Count > 0;
 
@@ -125,7 +124,10 @@ internal sealed class QueryBinder
             else if (name.Paths.Any(StorePaths.IsStorePath))
             {
                 var paths = await ListAsync(name, cancellationToken).ConfigureAwait(false);
-                Replace(edits, name, name.IsRelative || !paths.SequenceEqual(name.Paths) ? Literal(paths) : null, alias: null);
+
+                // DuckDB names a table after its file, and a link's name may be escaped.
+                var stem = name.Function is null ? _inputs.Files.GetValueOrDefault(paths[0])?.Path?.Split('/')[^1].Split('.')[0] : null;
+                Replace(edits, name, Literal(paths), stem is "" ? null : stem?.Replace("\"", "\"\"", StringComparison.Ordinal));
             }
             else if (!await IsStreamViewAsync(name, cancellationToken).ConfigureAwait(false)
                 && name is { IsRelative: true, Place: not null })
@@ -225,7 +227,7 @@ internal sealed class QueryBinder
                 ? await _listing.AddAsync(given, name.Function, cancellationToken).ConfigureAwait(false)
                 : given;
 
-            // DuckDB's own listing would turn store:// into store:/.
+            // DuckDB's own listing would find only the links that are there.
             paths.AddRange(name.IsLeftToDuckDb && _inputs.Listings.TryGetValue(path, out var files) ? files : [path]);
         }
 

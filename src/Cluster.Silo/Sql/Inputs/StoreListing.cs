@@ -9,22 +9,20 @@ namespace Cluster.Silo.Sql.Inputs;
 /// <summary>Lists a query's store paths as DuckDB lists local ones. The worker applies the file rules afterwards.</summary>
 internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs)
 {
+    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(5);
+
     private bool _hasSeenLog;
 
-    /// <summary>Adds a file to the inputs and returns its path. If the query names a file twice, the first version holds.</summary>
-    public string Pin(FileStore store, StoredFile file)
-    {
-        var path = store.PathOf(file.Key);
-        inputs.Files.TryAdd(path, new PinnedFile(file.Length, file.Modified, file.Version));
-        return path;
-    }
+    /// <inheritdoc cref="QueryInputs.Pin"/>
+    public string Pin(FileStore store, StoredFile file) =>
+        inputs.Pin(store.PathOf(file.Key), new PinnedFile(file.Length, file.Modified, file.Version));
 
-    /// <summary>Adds the files of a file, folder or glob to the inputs, and returns the path by which the worker knows it.</summary>
+    /// <summary>Adds the files of a file, folder or glob to the inputs, and returns the name by which the worker knows it.</summary>
     /// <exception cref="StoreException">The path has no files, cannot be listed, or has the rows of a Delta table.</exception>
     public async Task<string> AddAsync(string given, string? function, CancellationToken cancellationToken)
     {
         var (store, key) = stores.Resolve(given);
-        var path = store.PathOf(key);
+        var path = QueryInputs.PlainName(store.PathOf(key));
         var wildcard = key.AsSpan().IndexOfAny("*?[");
         if (!inputs.Listings.ContainsKey(path) && (wildcard >= 0 || !inputs.Files.ContainsKey(path)))
         {
@@ -44,7 +42,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         // Functions such as parquet_metadata describe files, whichever version they belong to.
         if (function?.ToUpperInvariant() is null or "READ_PARQUET" or "PARQUET_SCAN" && inputs.Listings.TryGetValue(path, out var listed))
         {
-            var keys = listed.Select(file => file[(path.Length - key.Length)..]);
+            var keys = listed.Select(link => inputs.PathOf(link)[(path.Length - key.Length)..]);
 
             // Without a log below the listed folder, checking one file is enough. That saves a request for each partition.
             keys = _hasSeenLog ? keys : keys.Where(file => DeltaFolders.Candidates([file]).Any()).Take(1);
@@ -53,27 +51,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
 
         return function is null || wildcard >= 0 || !inputs.Listings.ContainsKey(path)
             ? path
-            : throw new StoreException($"{given} is a folder. Give the function a glob, such as '{path.TrimEnd('/')}/**/*.csv'.");
-    }
-
-    /// <summary>DuckDB expands each listed name as a glob again, and would read <c>a1.csv</c> instead of <c>a[1].csv</c>.</summary>
-    /// <exception cref="StoreException">A name matches another file of the query.</exception>
-    public void CheckNames()
-    {
-        var all = new Lazy<SortedSet<string>>(() => new(inputs.Files.Keys, StringComparer.Ordinal));
-        foreach (var name in inputs.Files.Keys)
-        {
-            if (name.AsSpan().IndexOfAny("*?[") is >= 0 and var at)
-            {
-                // Only a name that differs at an opening bracket can match it.
-                var start = name[..at];
-                var others = name[at] == '['
-                    ? all.Value.GetViewBetween(start, $"{start}[").Concat(all.Value.GetViewBetween($"{start}\\", start + char.MaxValue))
-                    : all.Value.GetViewBetween(start, start + char.MaxValue);
-                if (Matching(name, others.Where(other => other != name), other => other) is [var match, ..])
-                    throw new StoreException($"The name of {name} is also a glob that matches {match}. Rename one of the files.");
-            }
-        }
+            : throw new StoreException($"{given} is a folder. Give the function a glob, such as '{given.TrimEnd('/')}/**/*.csv'.");
     }
 
     private async Task<IReadOnlyList<StoredFile>> ListBelowAsync(FileStore store, string folder, CancellationToken cancellationToken)
@@ -91,19 +69,14 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         var files = pattern == "**" || pattern.Contains('/', StringComparison.Ordinal)
             ? await ListBelowAsync(store, folder, cancellationToken).ConfigureAwait(false)
             : await store.ListFolderAsync(folder, cancellationToken).ConfigureAwait(false);
-        return Matching(store.PathOf(glob), files.Where(file => !file.IsFolder), file => store.PathOf(file.Key));
-    }
-
-    private static List<T> Matching<T>(string glob, IEnumerable<T> files, Func<T, string> pathOf)
-    {
         var expression = $@"\A{GlobPart().Replace(glob, Translate)}\z";
         try
         {
-            return [.. files.Where(file => Regex.IsMatch(pathOf(file), expression, RegexOptions.Singleline, TimeSpan.FromSeconds(5)))];
+            return [.. files.Where(file => !file.IsFolder && Regex.IsMatch(file.Key, expression, RegexOptions.Singleline, MatchTimeout))];
         }
         catch (RegexMatchTimeoutException e)
         {
-            throw new StoreException($"The glob {glob} has too many wildcards. Simplify it.", e);
+            throw new StoreException($"The glob {store.PathOf(glob)} has too many wildcards. Simplify it.", e);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Shared;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Sql.Parts;
@@ -21,11 +22,8 @@ internal sealed class HeldRows : IDisposable
     public static HeldRows Take(byte[] answer)
     {
         var paths = JsonSerializer.Deserialize<string[]>(answer)!;
-        var rows = new HeldRows(
-        [
-            .. paths.Select(path => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete, options: FileOptions.Asynchronous))
-        ]);
-        Directory.Delete(Path.GetDirectoryName(paths[0])!, recursive: true);
+        var rows = new HeldRows(Array.ConvertAll(paths, ScratchFile.Adopt));
+        Disk.DeleteFolder(Path.GetDirectoryName(paths[0])!);
         return rows;
     }
 

@@ -14,7 +14,8 @@ internal sealed record LocalInputs(IReadOnlyList<LocalFile> Files, IReadOnlyList
     public static LocalInputs Of(QueryAnalysis query, string folder)
     {
         var tables = query.Query.Nodes().Select(node => PartitionedTable.At(node)?.Files).OfType<TableFiles>().ToList();
-        var files = tables.SelectMany(table => table.Files).Where(file => !file.Name.Contains("://", StringComparison.Ordinal)).ToList();
+        var files = tables.SelectMany(table => table.Files)
+            .Where(file => !QueryInputs.IsLink(file.Name) && !file.Name.Contains("://", StringComparison.Ordinal)).ToList();
         var folders = files.Select(file => file.Name).Except(tables.SelectMany(table => table.Patterns))
             .Select(name => (Name: Path.GetDirectoryName(Path.Combine(folder, name))!, Extension: Path.GetExtension(name))).Distinct()
             .Select(found => LocalFolder.Find(found.Name, found.Extension));

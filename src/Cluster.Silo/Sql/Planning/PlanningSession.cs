@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
@@ -120,7 +121,7 @@ internal sealed partial class PlanningSession(
             }
             finally
             {
-                Directory.Delete(Path.GetDirectoryName(path)!, recursive: true);
+                Disk.DeleteFolder(Path.GetDirectoryName(path)!);
             }
         }
     }

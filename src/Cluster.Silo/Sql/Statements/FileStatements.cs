@@ -1,10 +1,10 @@
+using Cluster.Shared;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
-using Cluster.Storage;
 
 namespace Cluster.Silo.Sql.Statements;
 
@@ -87,17 +87,17 @@ internal sealed class FileStatements(
             {
                 rows = await WriteAsync(copy, attempt, file, stop).ConfigureAwait(false);
                 await file.FlushAsync(stop).ConfigureAwait(false);
-                RandomAccess.FlushToDisk(file.SafeFileHandle);
+                Disk.Flush(file.SafeFileHandle);
             }
 
             await attempt.WaitForPermitAsync(isIdempotent: false, stop).ConfigureAwait(false);
-            File.Move(temporary, path, overwrite: true);
-            FolderSync.Flush(folder);
+            Disk.Replace(temporary, path);
+            Disk.FlushFolder(folder);
             return (rows, $"{path} on {silo.Name}");
         }
         finally
         {
-            File.Delete(temporary);
+            Disk.Delete(temporary);
         }
     }
 

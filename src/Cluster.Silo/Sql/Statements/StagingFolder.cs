@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Shared;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
@@ -30,5 +31,5 @@ internal sealed class StagingFolder : IDisposable
 
     public string PathOf(WrittenFile file) => Path.Combine(Files, file.Path);
 
-    public void Dispose() => _root.Delete(recursive: true);
+    public void Dispose() => Disk.DeleteFolder(_root.FullName);
 }

@@ -19,7 +19,7 @@ internal sealed class TableUpload(
     private const int Uploads = 4;
 
     public IReadOnlyList<TableFile> Files { get; } =
-        [.. written.Select(file => Describe(file, staging.PathOf(file), table.Tag, schema, partition))];
+        [.. written.Select(file => Describe(file, staging.PathOf(file), stores, table, schema, partition))];
 
     /// <summary>Uploads the files. If that fails, deletes them again.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -38,14 +38,16 @@ internal sealed class TableUpload(
     }
 
     private static TableFile Describe(
-        WrittenFile file, string path, string tag, TableSchema schema, IReadOnlyDictionary<string, string?>? partition)
+        WrittenFile file, string path, FileStores stores, TableDestination table, TableSchema schema,
+        IReadOnlyDictionary<string, string?>? partition)
     {
+        var (store, root) = stores.Resolve($"{table.Location}/");
         partition ??= schema.PartitionColumns.ToDictionary(
             name => name, name => TablePartitions.Value(schema.Find(name)!, file.Partition[schema.Find(name)!.Name]));
         var ranges = schema.Columns.Where(column => file.Ranges.ContainsKey(column.Name))
             .Select(column => (column, RangeOf(file.Ranges[column.Name], column.Type)));
         return new TableFile(
-            TablePartitions.NewPath(schema, partition, tag: tag), new FileInfo(path).Length, partition,
+            TablePartitions.NewPath(store, root, schema.PartitionColumns, partition, tag: table.Tag), new FileInfo(path).Length, partition,
             FileStatistics.Write(file.Rows, ranges));
     }
 

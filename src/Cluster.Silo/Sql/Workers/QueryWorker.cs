@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Workers;
@@ -20,7 +21,7 @@ internal sealed class QueryWorker : IDisposable
     private static readonly string[] Environment =
         [
             "PATH", "HOME", "USERPROFILE", "SystemRoot", "TEMP", "TMP", "TMPDIR", "DOTNET_ROOT", "DOTNET_ROOT_X64", "DOTNET_ROOT_ARM64",
-            "LD_LIBRARY_PATH",
+            "LD_LIBRARY_PATH", "DOTNET_EnableWriteXorExecute", StrictDisk.Variable,
         ];
 
     private readonly Process _process;
@@ -62,7 +63,7 @@ internal sealed class QueryWorker : IDisposable
         }
         catch (Win32Exception e)
         {
-            Directory.Delete(folder);
+            Disk.DeleteFolder(folder);
             throw new WorkerFailedException($"The query worker could not be started with {start.FileName}: {e.Message}", e);
         }
     }
@@ -118,8 +119,7 @@ internal sealed class QueryWorker : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         _files?.Dispose();
-        if (Directory.Exists(Folder))
-            Directory.Delete(Folder, recursive: true);
+        Disk.DeleteFolder(Folder);
     }
 
     private void Kill() => _process.Kill();

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Cluster.Shared;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Options;
@@ -60,7 +61,7 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
         }
 
         // No cleanup is needed after an exception: the worker is killed and its folder is deleted.
-        Array.ForEach(Directory.GetFiles(folder, "*", SearchOption.AllDirectories), File.Delete);
+        Array.ForEach(Directory.GetFiles(folder, "*", SearchOption.AllDirectories), Disk.Delete);
         return error;
     }
 }

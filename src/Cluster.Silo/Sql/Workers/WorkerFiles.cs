@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 using System.Text.Json;
+using Cluster.Shared;
 using Cluster.Silo.Stores;
 using Cluster.Sql.Protocol;
 
@@ -35,11 +35,8 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     /// <summary>Fetches the files of a <see cref="WorkerFrameKind.Fetch"/> frame, and returns the reply to it.</summary>
     public async Task<WorkerFrame> FetchAsync(WorkerFrame wanted, QueryInputs inputs, CancellationToken cancellationToken)
     {
-        var (paths, without) = JsonSerializer.Deserialize<FileFetch>(wanted.Content)!;
-        if (OperatingSystem.IsWindows())
-            return QueryWorkers.Failure("A silo on Windows cannot query stores or tables. Run the silos in WSL or in Linux containers.");
-
-        if (paths.Sum(path => inputs.Files[path].Length) is var bytes && bytes > cache.Capacity)
+        var (names, without) = JsonSerializer.Deserialize<FileFetch>(wanted.Content)!;
+        if (names.Sum(name => inputs.Files[name].Length) is var bytes && bytes > cache.Capacity)
         {
             return QueryWorkers.Failure($"The query reads {bytes:N0} bytes from stores, and the silo's cache holds {cache.Capacity:N0}. "
                 + "Read fewer files, or raise Cluster:Files:CacheBytes.");
@@ -48,7 +45,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
         try
         {
             var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentFetches, CancellationToken = cancellationToken };
-            await Parallel.ForEachAsync(paths, options, (path, stop) => LinkAsync(path, inputs.Files[path], without, stop))
+            await Parallel.ForEachAsync(names, options, (name, stop) => LinkAsync(name, inputs, without, stop))
                 .ConfigureAwait(false);
             return new WorkerFrame(WorkerFrameKind.Fetch, []);
         }
@@ -68,49 +65,39 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
             file.Dispose();
 
         _pinned.Clear();
-        Delete(Path.Combine(Folder, "store:"));
+        if (Directory.Exists(Folder))
+            Array.ForEach(Directory.GetDirectories(Folder), Disk.DeleteFolder);
     }
 
     public void Dispose()
     {
         if (Folder.Length > 0)
-            Delete(Folder);
-    }
-
-    private static void Delete(string folder)
-    {
-        try
-        {
-            Directory.Delete(folder, recursive: true);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            // The cache removes its folder when the silo stops.
-        }
+            Disk.DeleteFolder(Folder);
     }
 
     private static string Unusable(Exception e) =>
-        $"The silo cannot link the query's files into its cache: {e.Message} Check the disk of Cluster:Files:CacheFolder.";
+        $"The silo cannot link the query's files into its cache: {e.Message.TrimEnd('.')}. Check the disk of Cluster:Files:CacheFolder, "
+        + "whose file system must have hard links.";
 
-    private async ValueTask LinkAsync(string path, PinnedFile file, string[]? without, CancellationToken cancellationToken)
+    private async ValueTask LinkAsync(string name, QueryInputs inputs, string[]? without, CancellationToken cancellationToken)
     {
         // Resolving also refuses a key that would lead out of the folder.
-        var (store, key) = stores.Resolve(path);
+        var (store, key) = stores.Resolve(inputs.PathOf(name));
+        var file = inputs.Files[name];
         var stored = new StoredFile(key, file.Length, file.Modified, file.Version);
         var part = without is [] || file.Length < FileFetch.SparseBytes
             ? null
-            : new PartialCopy(() => ParquetPieces.FindAsync(store, stored, cancellationToken), name => without?.Contains(name) == false);
+            : new PartialCopy(() => ParquetPieces.FindAsync(store, stored, cancellationToken), piece => without?.Contains(piece) == false);
         var copy = await cache.GetAsync(store, stored, part, cancellationToken).ConfigureAwait(false);
-        if (!_pinned.TryAdd(path, copy))
+        if (!_pinned.TryAdd(name, copy))
         {
             // The query has linked the file before, with fewer columns.
             copy.Dispose();
             return;
         }
 
-        var link = Path.Join(Folder, path);
+        var link = Path.Join(Folder, name);
         Directory.CreateDirectory(Path.GetDirectoryName(link)!);
-        if (AtomicFile.Link(copy.Path, link) != 0)
-            throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}.");
+        Disk.Link(copy.Path, link);
     }
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Cluster.Storage;
+using Cluster.Shared;
 
 namespace Cluster.Silo.Stores.Results;
 
@@ -27,7 +27,7 @@ internal sealed class LocalResultFile : ResultFile
     {
         await _stream.DisposeAsync();
         if (!_committed)
-            File.Delete(_temporary);
+            Disk.Delete(_temporary);
     }
 
     /// <summary>Deletes the temporary files left by a job's crashed attempts.</summary>
@@ -42,21 +42,21 @@ internal sealed class LocalResultFile : ResultFile
         {
             var name = Path.GetFileName(file);
             if (name.StartsWith(prefix, StringComparison.Ordinal) && name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
-                File.Delete(file);
+                Disk.Delete(file);
         }
     }
 
     protected override void Prepare()
     {
-        _stream.Flush(flushToDisk: true);
+        Disk.Flush(_stream);
         _stream.Dispose();
     }
 
     protected override void Publish()
     {
-        File.Move(_temporary, _final, overwrite: true);
+        Disk.Replace(_temporary, _final);
         _committed = true;
-        FolderSync.Flush(Path.GetDirectoryName(_final)!);
+        Disk.FlushFolder(Path.GetDirectoryName(_final)!);
     }
 
     /// <summary>The prefix starts with a dot, so that jobs do not read the file as an input.</summary>

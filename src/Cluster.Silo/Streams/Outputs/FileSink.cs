@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
+using Cluster.Shared;
 using Cluster.Silo.Files;
 using Cluster.Streams;
 using Microsoft.Extensions.Logging;
@@ -119,7 +120,7 @@ internal sealed class CsvFileSink<T>(
             if (new FileInfo(path) is not { Exists: true, Length: > 0 })
                 return null;
 
-            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+            using var file = Disk.OpenShared(path);
             var head = new byte[64 << 10];
             var end = head.AsSpan(0, RandomAccess.Read(file, head, 0)).IndexOf((byte)'\n');
             return end < 0 ? null : Encoding.UTF8.GetString(head, 0, end).Split(',');

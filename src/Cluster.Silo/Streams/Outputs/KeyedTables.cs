@@ -74,7 +74,7 @@ internal sealed class KeyedTables(
 
         // With the name of a data file, a vacuum deletes it after a crash.
         var table = run.Target.Table;
-        var key = table.Log.Root + TablePartitions.NewPath(new([], []), new Dictionary<string, string?>());
+        var key = table.Log.Root + TablePartitions.NewPath(table.Store, table.Log.Root, [], new Dictionary<string, string?>());
         await table.Store.PutAsync(key, file.Complete(), cancellationToken);
         try
         {

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Cluster.Shared;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Files;
-using Cluster.Storage;
 using Cluster.Streams;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
@@ -66,7 +66,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             Write(new Mark(output.ToString(), 0, 0));
             if (Marks().Find(IsOthers) is { } rival)
             {
-                File.Delete(PathOf(_mark!));
+                Disk.Delete(PathOf(_mark!));
                 _mark = null;
                 throw OwnedByOtherOutput(rival);
             }
@@ -89,7 +89,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         guard?.CheckWrite(path);
         try
         {
-            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            using var file = Disk.OpenShared(path, FileMode.OpenOrCreate, FileAccess.ReadWrite);
             ReadOnlySpan<byte> rest;
             int done;
             do
@@ -210,12 +210,12 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             RandomAccess.Write(file, text[same..], at + same);
         }
 
-        RandomAccess.FlushToDisk(file);
+        Disk.Flush(file);
     }
 
     /// <summary>How many of an epoch's items the mark says are in rotated files.</summary>
     private int ItemsRotated(long epoch) =>
-        _mark!.Length == 0 && File.Exists(PathOf(_mark)) && File.ReadAllText(PathOf(_mark)).Split(' ') is [var of, var items]
+        _mark!.Length == 0 && File.Exists(PathOf(_mark)) && Disk.ReadText(PathOf(_mark)).Split(' ') is [var of, var items]
             && of == $"{epoch}" ? int.Parse(items, CultureInfo.InvariantCulture) : 0;
 
     private void Write(Mark mark, string? note = null)
@@ -232,15 +232,15 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
                 using (var file = File.OpenHandle(draft, FileMode.CreateNew, FileAccess.Write))
                 {
                     RandomAccess.Write(file, Encoding.UTF8.GetBytes(note), 0);
-                    RandomAccess.FlushToDisk(file);
+                    Disk.Flush(file);
                 }
 
-                File.Move(draft, PathOf(mark), overwrite: true);
+                Disk.Replace(draft, PathOf(mark));
             }
 
-            FolderSync.Flush(_folder);
+            Disk.FlushFolder(_folder);
             foreach (var old in Marks().Where(old => old != mark && old.Output == mark.Output && old.Epoch <= mark.Epoch))
-                File.Delete(PathOf(old));
+                Disk.Delete(PathOf(old));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -30,7 +30,7 @@ internal sealed record RotatedOutput(string Name, DateTime Modified, byte[]? Tai
     }
 
     /// <summary>Whether this is a copy of the given file. After a rename, the replacement is newer than the rotated file.</summary>
-    public bool IsCopyOf(FileKey? file) => file is { Inode: 0, Born: var ticks } // A key from outside Linux holds ticks.
+    public bool IsCopyOf(FileKey? file) => file is { Inode: 0, Born: var ticks } // A key without an inode holds ticks.
         ? Modified.Ticks > ticks
         : (Modified - DateTime.UnixEpoch).TotalNanoseconds > file?.Born;
 }

@@ -189,7 +189,8 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         var copies = files.ConvertAll(file => file with
         {
             Path = TablePartitions.NewPath(
-                table.Schema, file.PartitionValues, TablePartitions.StemOf(file.Path) ?? TablePartitions.BatchStem),
+                table.Store, table.Log.Root, table.Schema.PartitionColumns, file.PartitionValues,
+                TablePartitions.StemOf(file.Path) ?? TablePartitions.BatchStem),
         });
         var stored = await table.LocateAsync(files, cancellationToken);
         Added.AddRange(copies);

@@ -85,7 +85,7 @@ internal sealed class DataFileWriter(FileStore store, string root, TableSchema s
         if (_file is not null && _content.Length >= fileBytes)
         {
             await _file.DisposeAsync();
-            var path = TablePartitions.NewPath(schema, Partition, stem);
+            var path = TablePartitions.NewPath(store, root, schema.PartitionColumns, Partition, stem);
             await store.PutAsync(root + path, _content.GetBuffer().AsMemory(0, (int)_content.Length), cancellationToken);
             var ranges = Columns.ToDictionary(column => column.Column, column => column.TakeRange());
             var statistics = FileStatistics.Write(_fileRows, schema.Columns.Where(column => !schema.IsPartition(column))

@@ -115,8 +115,9 @@ internal static class JobOptionsValidation
         }
     }
 
+    /// <summary>A client on Windows may name a file of silos on Linux.</summary>
     private static bool IsAbsolute(string? path) =>
-        !string.IsNullOrEmpty(path) && (Path.IsPathFullyQualified(path) || StorePaths.IsStorePath(path));
+        path is ['/', ..] || Path.IsPathFullyQualified(path.AsSpan()) || StorePaths.IsStorePath(path);
 
     private static void Check(bool isRight, string option, string message)
     {

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Cluster.Storage;
+using Cluster.Shared;
 
 namespace Cluster.Locks.Fencing;
 
@@ -52,18 +52,18 @@ public sealed class FencedFile
             using (var file = new FileStream(temporary, FileMode.CreateNew, FileAccess.Write, FileShare.None))
             {
                 await file.WriteAsync(content, cancellationToken).ConfigureAwait(false);
-                file.Flush(flushToDisk: true);
+                Disk.Flush(file);
             }
 
-            File.Move(temporary, Path, overwrite: true);
+            Disk.Replace(temporary, Path);
         }
         catch
         {
-            File.Delete(temporary);
+            Disk.Delete(temporary);
             throw;
         }
 
-        FolderSync.Flush(System.IO.Path.GetDirectoryName(Path)!);
+        Disk.FlushFolder(System.IO.Path.GetDirectoryName(Path)!);
     }
 
     /// <inheritdoc cref="WriteAsync(ReadOnlyMemory{byte}, long, CancellationToken)"/>
@@ -140,6 +140,6 @@ public sealed class FencedFile
     {
         fence.Position = 0;
         fence.Write(Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture)));
-        fence.Flush(flushToDisk: true);
+        Disk.Flush(fence);
     }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Cluster.Locks.Local;
-using Cluster.Storage;
+using Cluster.Shared;
 
 namespace Cluster.Locks.FileSystem;
 
@@ -46,7 +46,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         try
         {
             // The target cannot exist: it has a new token, or is the only release of its token.
-            File.Move(Path.Combine(_path, from.FileName), Path.Combine(_path, to.FileName), overwrite: true);
+            Disk.Replace(Path.Combine(_path, from.FileName), Path.Combine(_path, to.FileName));
         }
         catch (FileNotFoundException)
         {
@@ -55,26 +55,26 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
 
         // A grant must survive a power failure, or its token would be reissued. A lost release only costs a wait for the lease.
         if (to.IsHeld)
-            FolderSync.Flush(_path);
+            Disk.FlushFolder(_path);
         return true;
     }
 
     public void WriteOwner(long token, FileLockOwner owner)
     {
-        using var file = new FileStream(OwnerFile(token), FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        file.Write(Encoding.UTF8.GetBytes(owner.Write()));
-        file.Flush(flushToDisk: true);
+        using var file = Disk.OpenShared(OwnerFile(token), FileMode.Create, FileAccess.Write);
+        RandomAccess.Write(file, Encoding.UTF8.GetBytes(owner.Write()), 0);
+        Disk.Flush(file);
     }
 
     public bool Beat(long token, long count)
     {
         try
         {
-            using var file = File.OpenHandle(OwnerFile(token), FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+            using var file = Disk.OpenShared(OwnerFile(token), FileMode.Open, FileAccess.Write);
             RandomAccess.Write(file, Encoding.UTF8.GetBytes(FileLockOwner.WriteBeat(count)), 0);
 
             // On a network file system, other machines see only flushed data.
-            RandomAccess.FlushToDisk(file);
+            Disk.Flush(file);
             return true;
         }
         catch (FileNotFoundException)
@@ -87,9 +87,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
     {
         try
         {
-            using var file = new StreamReader(
-                new FileStream(OwnerFile(token), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
-            return file.ReadToEnd();
+            return Disk.ReadText(OwnerFile(token));
         }
         catch (FileNotFoundException)
         {
@@ -104,7 +102,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
             if (long.TryParse(Path.GetFileNameWithoutExtension(file), NumberStyles.None, CultureInfo.InvariantCulture, out var token)
                 && token <= upTo)
             {
-                File.Delete(file);
+                Disk.Delete(file);
             }
         }
     }
@@ -120,15 +118,15 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         var made = Path.Combine(root, $".{Guid.NewGuid():N}.new");
         Directory.CreateDirectory(made);
         File.Create(Path.Combine(made, FileLockState.New.FileName)).Dispose();
-        FolderSync.Flush(made);
+        Disk.FlushFolder(made);
         try
         {
-            Directory.Move(made, _path);
-            FolderSync.Flush(root);
+            Disk.MoveFolder(made, _path);
+            Disk.FlushFolder(root);
         }
         catch (IOException) when (Directory.Exists(_path))
         {
-            Directory.Delete(made, recursive: true); // another process was faster
+            Disk.DeleteFolder(made); // another process was faster
         }
     }
 }

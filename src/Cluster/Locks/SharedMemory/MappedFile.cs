@@ -1,4 +1,5 @@
 using System.IO.MemoryMappedFiles;
+using Cluster.Shared;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Locks.SharedMemory;
@@ -19,7 +20,7 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
     {
         if (!File.Exists(path))
             Create(path, words);
-        var stream = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        var stream = new FileStream(Disk.OpenShared(path, FileMode.Open, FileAccess.ReadWrite), FileAccess.ReadWrite);
         if (stream.Length < words * WordSize)
         {
             var length = stream.Length;
@@ -60,15 +61,15 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
         var made = Path.Combine(folder, $".{Guid.NewGuid():N}.new");
         File.WriteAllBytes(made, new byte[words * WordSize]);
 
-        // File.Move looks for the target and then renames. Without a lock, the second of two processes could replace the file that
-        // the first has mapped, and each would hold the lock in a memory of its own.
+        // Without a lock, the second of two processes could replace the file that the first has mapped, and each would hold the lock
+        // in a memory of its own.
         using var gate = File.OpenHandle(
             Path.Combine(folder, ".creating"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
         LinuxCalls.Lock(gate, 0);
         if (File.Exists(path))
-            File.Delete(made); // another process was faster
+            Disk.Delete(made); // another process was faster
         else
-            File.Move(made, path);
+            Disk.Replace(made, path);
         LinuxCalls.Unlock(gate, 0);
     }
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Cluster.Locks.Local;
-using Cluster.Storage;
+using Cluster.Shared;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Locks.SharedMemory;
@@ -109,13 +109,13 @@ internal sealed class SharedMemorySession : IDisposable
         using (var file = new FileStream(made, FileMode.Create, FileAccess.Write))
         {
             file.Write(System.Text.Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{epoch} {boot}\n")));
-            file.Flush(flushToDisk: true);
+            Disk.Flush(file);
         }
 
-        File.Move(made, path, overwrite: true);
-        FolderSync.Flush(folder);
+        Disk.Replace(made, path);
+        Disk.FlushFolder(folder);
         return epoch;
     }
 
-    private SafeFileHandle Open() => File.OpenHandle(_path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+    private SafeFileHandle Open() => Disk.OpenShared(_path, FileMode.Open, FileAccess.ReadWrite);
 }

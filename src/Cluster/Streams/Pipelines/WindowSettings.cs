@@ -19,7 +19,14 @@ internal sealed record WindowSettings(
     public string Write() => JsonSerializer.Serialize(this);
 
     /// <exception cref="TimeZoneNotFoundException">This machine does not know the zone.</exception>
-    public TimeZoneInfo? FindZone() => Zone is null ? null : TimeZoneInfo.FindSystemTimeZoneById(Zone);
+    public TimeZoneInfo? FindZone() => Zone is null ? null : FindZone(Zone)
+        ?? throw new ClusterException($"This machine does not know the time zone {Zone}. Install or update its time zone data (tzdata).");
+
+    /// <summary>Finds a zone by its IANA or Windows name. .NET translates between them only with ICU, which a silo may lack.</summary>
+    public static TimeZoneInfo? FindZone(string name) =>
+        TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) || TimeZoneConverter.TZConvert.TryGetTimeZoneInfo(name, out zone)
+            ? zone
+            : null;
 }
 
 /// <summary>Finds the tumbling or sliding windows of a moment.</summary>

@@ -35,7 +35,59 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Assert.Equal(await RowsAsync(Local), await RowsAsync(Root));
 
         async Task<object> RowsAsync(string root) => (await AskAsync(
-            $"SELECT replace(filename, '@', 'é'), * FROM {from} ORDER BY 1".Replace("@", root, StringComparison.Ordinal))).Rows;
+            $"SELECT replace(filename[length('@') + 1:], '\\', '/'), filename ^@ '@', * FROM {from} ORDER BY 1"
+                .Replace("'@", $"'{root}", StringComparison.Ordinal).Replace("$@", $"${root}", StringComparison.Ordinal))).Rows;
+    }
+
+    [LongTheory]
+    [InlineData("SELECT filename, * FROM '@/a.parquet'", "@/a.parquet|1")]
+    [InlineData("SELECT a.filename, file_row_number, a.* FROM '@/a.parquet'", "@/a.parquet|0|1")]
+    [InlineData("SELECT n FROM read_parquet('@/*.parquet', union_by_name = true)t WHERE t.filename = '@/a.parquet'", "1")]
+    [InlineData("FROM read_parquet('@/a.parquet', filename = true)", "1|@/a.parquet")]
+    [InlineData("FROM read_parquet('@/a.parquet', filename = 'source') AS t(x, y)", "1|@/a.parquet")]
+    [InlineData("SELECT file_name, num_rows FROM parquet_file_metadata('@/a.parquet')", "@/a.parquet|1")]
+    [InlineData("SELECT filename, size FROM read_text('@/a.csv')", "@/a.csv|4")]
+    [InlineData("SELECT filename, n FROM '@/*.csv' ORDER BY n", "@/a.csv|1 @/[ab].csv|2")]
+    [InlineData("SELECT filename, n FROM read_csv('@/*.csv', header = true) ORDER BY n", "@/a.csv|1 @/[ab].csv|2")]
+    [InlineData("SELECT filename, * FROM '@/a.jsonl'", "@/a.jsonl|3")]
+    public async Task ColumnsThatNameAFile_HaveItsStorePath(string text, string expected)
+    {
+        Write("a.csv", "n\n1\n");
+        Write("[ab].csv", "n\n2\n");
+        Write("a.jsonl", "{\"n\": 3}\n");
+        await Fixture.Client.Sql.ExecuteAsync(SqlQuery.FromText($"COPY (SELECT 1 AS n) TO '{Root}/a.parquet'"), Token);
+
+        var table = await AskAsync(text.Replace("@", Root, StringComparison.Ordinal));
+
+        Assert.Equal(expected.Replace("@", Root, StringComparison.Ordinal), Text(table));
+    }
+
+    /// <summary>A bucket may have such names, whichever system the silos run on.</summary>
+    [LongFact]
+    public async Task Names_ThatWindowsForbidsOrConfuses_KeepTheirRowsAndPartitions()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux() && !Disk.HasWindowsRules, "The folder of the store cannot have such files.");
+        string[] names = ["t=12:00/CON.csv", "t=a./x.csv", "t=b/X.csv", "t=b/x.csv"];
+        foreach (var (number, name) in names.Index())
+            Write(name, $"n\n{number}\n");
+        Write("_temporary/t=1:0/x.csv", "n\n9\n");
+
+        var table = await AskAsync($"SELECT replace(filename, '{Root}/', ''), t, n FROM '{Root}' ORDER BY n");
+
+        Assert.Equal("t=12:00/CON.csv|12:00|0 t=a./x.csv|a.|1 t=b/X.csv|b|2 t=b/x.csv|b|3", Text(table));
+        Assert.Equal("0", Text(await AskAsync($"SELECT con.n FROM '{Root}/{names[0]}'")));
+    }
+
+    [LongFact]
+    public async Task PlansAndColumnNames_HaveTheStorePath()
+    {
+        Write("a.csv", "n\n1\n");
+
+        var table = await AskAsync($"SELECT (SELECT max(n) FROM '{Root}/a.csv')");
+        var plan = await AskAsync($"EXPLAIN ANALYZE FROM '{Root}/a.csv'");
+
+        Assert.Contains($"{Root}/a.csv", table.Columns[0].Name, StringComparison.Ordinal);
+        Assert.Contains("store:/", Text(plan), StringComparison.Ordinal);
     }
 
     [LongTheory]
@@ -92,10 +144,11 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Write("a.csv", "n\n1\n");
         var (store, key) = Services<FileStores>()[0].Resolve($"{Root}/a.csv");
         var file = (await store.FindAsync(key, Token))!;
-        var inputs = new QueryInputs { Files = { [$"{Root}/a.csv"] = new PinnedFile(file.Length, file.Modified, file.Version) } };
+        var inputs = new QueryInputs();
+        var link = inputs.Pin($"{Root}/a.csv", new PinnedFile(file.Length, file.Modified, file.Version));
         Write("a.csv", "n\n22\n");
 
-        var answer = await Services<QueryWorkers>()[0].RunAsync(Question($"FROM '{Root}/a.csv'") with { Inputs = inputs }, Token);
+        var answer = await Services<QueryWorkers>()[0].RunAsync(Question($"FROM '{link}'") with { Inputs = inputs }, Token);
 
         Assert.Contains($"{Root}/a.csv changed", answer.Error, StringComparison.Ordinal);
     }
@@ -131,19 +184,19 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("FROM read_csv('@/' || 'a.csv')", "cannot be computed")]
     [InlineData("FROM '@/a.csv', read_csv('@/' || '*.csv')", "read_csv with a computed path")]
     [InlineData("FROM query('FROM ''@/a.csv''')", "cannot call query")]
-    [InlineData("FROM '@/*.csv'", "is also a glob that matches @/a.csv")]
     [InlineData("FROM glob('@/*')", "cluster files ls")]
     [InlineData("FROM '@/a.csv' AT (VERSION => 1)", "only tables have versions")]
     public async Task Query_ThatCannotBeAnswered_SaysWhy(string text, string expected)
     {
         Write("a.csv", "n\n1\n");
         Write("bad.jsonl", "{\"n\":1}\n\n{\"n\":x}\n{\"n\":1}\n");
-        Write("[ab].csv", "n\n2\n");
         Write("t/_delta_log/0.json", "{}");
         Write("t/p=1/a.parquet", "Never read.");
 
         await FailsAsync(text.Replace("@", Root, StringComparison.Ordinal), expected.Replace("@", Root, StringComparison.Ordinal));
     }
+
+    private static string Text(SqlTable table) => string.Join(' ', table.Rows.Select(row => string.Join('|', row)));
 
     private static SqlQuestion Question(string text) => new(text, SqlQuery.FromText(text).ParameterBytes(), QueryFiles.Folder, 10);
 

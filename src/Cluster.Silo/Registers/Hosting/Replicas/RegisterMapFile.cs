@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cluster.Shared;
 using Cluster.Silo.Registers.Configuration;
-using Cluster.Storage;
 
 namespace Cluster.Silo.Registers.Hosting;
 
@@ -46,11 +46,11 @@ internal sealed class RegisterMapFile
         using (var stream = new FileStream(written, FileMode.Create))
         {
             JsonSerializer.Serialize(stream, map);
-            stream.Flush(flushToDisk: true);
+            Disk.Flush(stream);
         }
 
-        File.Move(written, file, overwrite: true);
-        FolderSync.Flush(_folder);
+        Disk.Replace(written, file);
+        Disk.FlushFolder(_folder);
         _latest = map;
     }
 }

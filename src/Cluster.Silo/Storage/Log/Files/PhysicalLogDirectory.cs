@@ -1,4 +1,5 @@
-using Cluster.Storage;
+using Cluster.Shared;
+
 
 namespace Cluster.Silo.Storage.Log;
 
@@ -32,12 +33,11 @@ internal sealed class PhysicalLogDirectory : ILogDirectory
 
     public ILogFile Open(string name) => new PhysicalLogFile(Full(name), FileMode.Open);
 
-    public void Rename(string from, string to) => File.Move(Full(from), Full(to), overwrite: true);
+    public void Rename(string from, string to) => Disk.Replace(Full(from), Full(to));
 
-    public void Delete(string name) => File.Delete(Full(name));
+    public void Delete(string name) => Disk.Delete(Full(name));
 
-    /// <summary>NTFS journals its directories and offers no sync of a folder, so on Windows there is nothing to do.</summary>
-    public void Sync() => FolderSync.Flush(Path, isRequired: true);
+    public void Sync() => Disk.FlushFolder(Path, isRequired: true);
 
     public void Dispose() => _lock.Dispose();
 

@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Cluster.Shared;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Storage.Log;
@@ -28,34 +28,7 @@ internal sealed class PhysicalLogFile(string path, FileMode mode) : ILogFile
 
     public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
 
-    /// <summary>
-    /// Uses fdatasync on Linux. It skips metadata such as the modification time, and is about a third cheaper than fsync.
-    /// </summary>
-    public void Sync()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            RandomAccess.FlushToDisk(_handle);
-            return;
-        }
-
-        while (NativeMethods.SyncData(_handle) != 0)
-        {
-            var error = Marshal.GetLastPInvokeError();
-            if (error == NativeMethods.Interrupted)
-                continue;
-            throw new IOException($"fdatasync of {path} failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
-        }
-    }
+    public void Sync() => Disk.FlushData(_handle, path);
 
     public void Dispose() => _handle.Dispose();
-
-    private static class NativeMethods
-    {
-        public const int Interrupted = 4;
-
-        [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int SyncData(SafeFileHandle file);
-    }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
@@ -168,7 +169,8 @@ internal sealed class TableReader<T>(
     private void ClosePage()
     {
         _page?.Dispose();
-        _folder?.Delete(recursive: true);
+        if (_folder is not null)
+            Disk.DeleteFolder(_folder.FullName);
         (_page, _folder) = (null, null);
     }
 }

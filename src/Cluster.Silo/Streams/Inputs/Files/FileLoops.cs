@@ -1,5 +1,5 @@
-using System.IO.Enumeration;
 using Cluster.Formats;
+using Cluster.Silo.Files;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
@@ -44,14 +44,13 @@ internal static class FileLoops
         return Array.ConvertAll(names, file => Path.Join(folder, file));
     }
 
-    /// <summary>Matches a path as <see cref="Silo.Files.InputListing"/> would, although the file need not exist.</summary>
+    /// <summary>Matches a path as <see cref="InputListing"/> would, although the file need not exist.</summary>
     private static bool Matches(ReadOnlySpan<string> pattern, ReadOnlySpan<string> names) => pattern switch
     {
         _ when pattern.IsEmpty || names.IsEmpty => pattern.IsEmpty && names.IsEmpty,
         ["**"] => Matches(["**", "*"], names),
         ["**", .. var rest] => Matches(rest, names) || (!names[0].StartsWith('.') && Matches(pattern, names[1..])),
-        _ => pattern[0].StartsWith('.') == names[0].StartsWith('.')
-            && FileSystemName.MatchesSimpleExpression(pattern[0], names[0], ignoreCase: false) && Matches(pattern[1..], names[1..]),
+        _ => InputListing.Matches(pattern[0], names[0], OperatingSystem.IsWindows()) && Matches(pattern[1..], names[1..]),
     };
 
     private static string[] Names(string path) => path.Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries);

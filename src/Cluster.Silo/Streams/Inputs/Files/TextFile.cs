@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Data;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -232,7 +233,7 @@ internal sealed partial class TextFile : IDisposable
     private static SafeFileHandle OpenShared(string path)
     {
         if (!OperatingSystem.IsLinux())
-            return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            return Disk.OpenShared(path);
 
         // O_CLOEXEC | O_NONBLOCK. Opening a pipe would otherwise block until it has a writer.
         const int ClosedInChildrenAndNoWaiting = 0x80800;

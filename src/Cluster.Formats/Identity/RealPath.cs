@@ -9,7 +9,21 @@ internal static class RealPath
     private static readonly char[] Separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
 
     /// <summary>An absolute path without links and without <c>..</c>. It need not exist.</summary>
-    public static string Of(string path)
+    public static string Of(string path) =>
+        OperatingSystem.IsWindows() ? WindowsStatus.Spell(WithoutLinks(Path.GetFullPath(path))) : WithoutLinks(path);
+
+    /// <summary>The name of a file or folder as a listing shows it, on a file system that may ignore case.</summary>
+    public static string NameOf(string path)
+    {
+        var name = Path.GetFileName(path);
+        var options = new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive, AttributesToSkip = 0 };
+        var listed = new DirectoryInfo(Path.GetDirectoryName(path)!).GetFileSystemInfos(name, options).Select(entry => entry.Name).ToList();
+
+        // A short name such as TABLES~1 is not listed.
+        return listed.Contains(name) ? name : listed.FirstOrDefault() ?? Path.GetFileName(Of(path));
+    }
+
+    private static string WithoutLinks(string path)
     {
         var left = new Stack<string>();
         var real = Enter(path, "", left);

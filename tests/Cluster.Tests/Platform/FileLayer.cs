@@ -1,0 +1,6 @@
+extern alias client;
+
+// Several assemblies have a copy of the file layer. The tests use the client's, which the silos use too.
+global using Disk = client::Cluster.Shared.Disk;
+global using FileInUseException = client::Cluster.Shared.FileInUseException;
+global using WindowsNames = client::Cluster.Shared.WindowsNames;
