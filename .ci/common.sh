@@ -109,6 +109,24 @@ find_libstdcxx() {
   fi
 }
 
+# The Windows runtime under Wine, in $CLUSTER_WINE. Its programs need the native libraries of a build with -p:AllPlatforms=true.
+install_wine() {
+  echo "== Wine"
+  if ! command -v wine >/dev/null || ! command -v x86_64-w64-mingw32-gcc >/dev/null; then
+    as_root apt-get update -q
+    DEBIAN_FRONTEND=noninteractive as_root apt-get install -yq --no-install-recommends wine wine64 gcc-mingw-w64-x86-64-win32
+  fi
+  .ci/wine "$results/wine"
+  export CLUSTER_WINE="$results/wine"
+}
+
+# Runs tests of a project as a Windows program. The timeout ends a runtime that has crashed, and that Wine keeps waiting.
+under_wine() { # PROJECT FILTER...
+  runs=$((runs + 1))
+  timeout 20m "$CLUSTER_WINE/dotnet" "tests/$1/bin/Debug/net10.0/$1.dll" --no-ansi --no-progress "${@:2}" \
+    --results-directory "Z:$results" --report-xunit-trx --report-xunit-trx-filename "wine-$runs.trx" </dev/null || status=$?
+}
+
 # Prints the stacks of a test that hangs.
 install_stack_tool() {
   command -v dotnet-stack >/dev/null || dotnet tool install dotnet-stack --tool-path "$results/stack" -v:q || return 0

@@ -48,3 +48,35 @@ jobs:
           name: packages
           path: artifacts/packages/*.nupkg
           if-no-files-found: error
+
+  # The two commands of the README, with nothing but the SDK.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    defaults:
+      run:
+        shell: pwsh
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - name: Run the AppHost to the end of its tour
+        run: |
+          dotnet build src/Cluster.Cli
+          $appHost = Start-Process dotnet 'run --project AppHost' -NoNewWindow -PassThru
+          $deadline = (Get-Date).AddMinutes(15)
+          while (-not (Get-Content .cluster/logs/tour.log -ErrorAction Ignore | Select-String 'Try next:' -Quiet)) {
+            if ($appHost.HasExited -or (Get-Date) -gt $deadline) { throw 'The tour did not reach its end.' }
+            Start-Sleep 2
+          }
+          dotnet run --project src/Cluster.Cli --no-build -- down
+          if (-not $appHost.WaitForExit(120000)) { throw 'The AppHost did not stop.' }
+      - name: Test
+        run: dotnet test

@@ -222,7 +222,8 @@ static void WhatToTryNext()
         Console.WriteLine($"  ask in SQL    {cluster} sql");
         Console.WriteLine($"  add silos     {cluster} scale silo 5");
         Console.WriteLine($"  see them      {cluster} status");
-        Console.WriteLine("                Then kill -9 the PROCESS of a silo and look again: it is back, and no job was lost.");
+        var kill = OperatingSystem.IsWindows() ? "taskkill /f /pid" : "kill -9";
+        Console.WriteLine($"                Then {kill} the PROCESS of a silo and look again: it is back, and no job was lost.");
     }
 
     var bank = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", "..", "..", "..", "Bank"));

@@ -121,7 +121,9 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     /// <summary>A wrong folder in the variable fails the tests, so that a run for one version never tests another.</summary>
     private static string? FindBinaries() =>
-        Environment.GetEnvironmentVariable("CLUSTER_POSTGRES") is { Length: > 0 } chosen ? chosen : FindInstalled();
+        Environment.GetEnvironmentVariable("CLUSTER_POSTGRES") is { Length: > 0 } chosen ? chosen
+        : OperatingSystem.IsWindows() ? null
+        : FindInstalled();
 
     private static string? FindInstalled() =>
         (Directory.Exists("/usr/lib/postgresql")

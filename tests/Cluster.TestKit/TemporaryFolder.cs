@@ -7,7 +7,7 @@ public sealed class TemporaryFolder : IDisposable
 
     public string Path { get; } = System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"cluster-test-{Guid.NewGuid():N}");
 
-    public string File(string name) => System.IO.Path.Combine(Path, name);
+    public string File(string name) => System.IO.Path.Combine(Path, name.Replace('/', System.IO.Path.DirectorySeparatorChar));
 
     /// <summary>Creates a file, and the folders above it, and returns its path.</summary>
     public string Write(string name, string content = "")

@@ -45,7 +45,7 @@ internal sealed class GuardedProcess : IDisposable
         {
             throw new CommandFailedException(
                 e.NativeErrorCode == NotFound ? ExitCode.CommandNotFound : ExitCode.CommandNotRunnable,
-                $"{command[0]} could not be started: {new Win32Exception(e.NativeErrorCode).Message}. The lock was released."
+                $"{command[0]} could not be started: {new Win32Exception(e.NativeErrorCode).Message.TrimEnd('.')}. The lock was released."
                 + (command is [var whole] && whole.Contains(' ')
                     ? " Pass the program and its arguments separately, not as one quoted string."
                     : ""),

@@ -27,7 +27,7 @@ internal sealed class SagaStartCommand : CliCommand
     public override IReadOnlyList<string> Examples =>
         [
             "cluster saga start TripSaga trip-42 --state '{\"traveller\":\"Ada\",\"destination\":\"Lisbon\"}' --wait",
-            "cluster saga start TripSaga trip-43 --state @trip.json",
+            "cluster saga start TripSaga trip-43 --state '@trip.json'",
         ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)

@@ -71,9 +71,13 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
         (IEnumerable<string>)["/"],
         (folders, part) => folders.Where(Directory.Exists).SelectMany(folder => Directory.EnumerateDirectories(folder, part)));
 
-    /// <summary>Returns the version that <c>--version</c> prints, or null if the program does not run.</summary>
+    /// <summary>Returns the version that <c>--version</c> prints, or null if the program does not run or cannot be used.</summary>
     private async Task<string?> VersionOfAsync(string path, CancellationToken cancellationToken)
     {
+        // Without signals, a server could only be killed.
+        if (OperatingSystem.IsWindows())
+            return null;
+
         try
         {
             var (exitCode, output) = await launcher.CaptureAsync(

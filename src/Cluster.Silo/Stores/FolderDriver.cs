@@ -112,7 +112,8 @@ internal sealed class FolderDriver : IStoreDriver
         Task.Run(() => Disk.Delete(Staged(key, uploadId)), cancellationToken);
 
     public Task<IReadOnlyList<string>> ListUploadsAsync(string key, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<string>>([.. Directory.GetFiles(_staging, $"{Hash(key)}.*").Select(f => Path.GetExtension(f)[1..])]);
+        Task.FromResult<IReadOnlyList<string>>(
+            [.. Directory.GetFiles(_staging, $"{Hash(key)}.*", new EnumerationOptions()).Select(file => Path.GetExtension(file)[1..])]);
 
     /// <summary>A reader ends early when its file changes. The retry then finds the new version.</summary>
     public int? StatusOf(Exception failure) =>

@@ -51,7 +51,7 @@ public sealed class ArgumentTests : IDisposable
 
         Assert.Equal(
             ["texts/a.txt", "texts", "texts/*.txt", "tex*/a.txt", "**/*.txt"],
-            paths.Select(path => Path.GetRelativePath(_folder.Path, path)));
+            paths.Select(path => Path.GetRelativePath(_folder.Path, path).Replace('\\', '/')));
         Assert.All(paths, path => Assert.True(Path.IsPathFullyQualified(path)));
     }
 

@@ -6,6 +6,8 @@ public sealed class CertificatesCommandTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
+    public CertificatesCommandTests() => SkipTest.WithoutCertificates();
+
     public void Dispose() => _folder.Dispose();
 
     [Fact]

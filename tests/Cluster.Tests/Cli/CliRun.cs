@@ -21,7 +21,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         string input = "",
         StringWriter? output = null)
     {
-        output ??= new StringWriter();
+        output ??= new StringWriter { NewLine = "\n" };
         error ??= new LineWriter();
         var terminal = new Terminal
         {

@@ -93,6 +93,7 @@ public sealed class ResourceCommandTests
     [Fact]
     public async Task Down_ReturnsWhenTheProcessHasEnded()
     {
+        SkipTest.WithoutShell();
         using var process = Process.Start("sleep", "600");
         await using var appHost = await FakeAppHost.StartAsync(process.Id);
         appHost.OnAction = (_, _) => process.Kill();
@@ -155,4 +156,8 @@ public sealed class ResourceCommandTests
     [InlineData("fish", @"set -gx A 'it\'s'")]
     [InlineData("posix", @"export A='it'\''s'")]
     public void Export_QuotesForTheShell(string shell, string expected) => Assert.Equal(expected, EnvCommand.Export(shell, "A", "it's"));
+
+    [Fact]
+    public void Export_ForPowerShell_IsAscii() =>
+        Assert.Equal(@"$env:A = 'C:\J' + [char]0x00F6 + 'rg' + [char]0x2019 + 's'", EnvCommand.Export("powershell", "A", @"C:\Jörg’s"));
 }

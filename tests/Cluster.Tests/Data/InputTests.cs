@@ -50,6 +50,7 @@ public sealed class InputTests : IDisposable
     [Fact]
     public void List_OfAFileWhoseNameLooksLikeAGlob_GivesThatFile()
     {
+        SkipTest.OnWindows("Windows forbids such a name.");
         Write("a*.txt");
         Write("ab.txt");
 
@@ -63,6 +64,7 @@ public sealed class InputTests : IDisposable
     [InlineData("link", "is a link to")]
     public void List_OfWhatIsNotThere_FailsNamingIt(string path, string message)
     {
+        SkipTest.WithoutLinks();
         Directory.CreateDirectory(Path.Combine(_folder, "empty"));
         File.CreateSymbolicLink(Path.Combine(_folder, "link"), Path.Combine(_folder, "nowhere"));
 
@@ -202,6 +204,7 @@ public sealed class InputTests : IDisposable
     [Fact]
     public void List_OfAFileAndLinksToIt_GivesItOnce_ByItsOwnName()
     {
+        SkipTest.WithoutLinks();
         Write("z.log");
         Write("real/y.log", "other");
         File.CreateSymbolicLink(Path.Combine(_folder, "current.log"), Path.Combine(_folder, "z.log"));

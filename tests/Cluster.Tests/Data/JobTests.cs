@@ -76,6 +76,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     [InlineData("*.csv", "No file matches")]
     public async Task Input_ThatIsNotThere_FailsTheJob_NamingIt(string name, string message)
     {
+        SkipTest.WithoutLinks();
         File.CreateSymbolicLink(PathOf("dangling"), PathOf("nowhere"));
         var output = PathOf("counts.tsv");
 
@@ -92,6 +93,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     [InlineData(false, "changed while the job ran")]
     public async Task Input_ThatVanishesOrChangesDuringTheJob_FailsIt_AndLeavesNoFile(bool vanishes, string message)
     {
+        Assert.SkipWhen(vanishes && SkipTest.IsUnderWine, "Wine keeps a deleted file while it is open, so the job succeeds.");
         var input = PathOf("in.txt");
         var output = PathOf("counts.tsv");
         var job = await RunWhileAsync(input, output, () =>

@@ -131,6 +131,7 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
     [Fact]
     public async Task Job_WhoseAssemblyIsALinkOutOfTheFolder_IsRefused()
     {
+        SkipTest.WithoutLinks();
         var outside = Path.Combine(_folder, "outside.dll");
         File.Copy(typeof(PriceMapper).Assembly.Location, outside);
         var link = Path.Combine(cluster.JobAssemblies, "link.dll");

@@ -29,7 +29,8 @@ public sealed class AppHostArgumentsTests
         Assert.Equal("8080", parsed.Configuration["port"]);
         Assert.Equal("true", parsed.Configuration["no-tour"]);
         Assert.Equal("a:1", parsed.Configuration["ConnectionStrings:redis"]);
-        Assert.Equal(new AppHostOptions { Embedded = true, DataFolder = "/tmp/x", Logs = "silo-2", Plain = false }, parsed.Options);
+        var folder = Path.GetFullPath("/tmp/x");
+        Assert.Equal(new AppHostOptions { Embedded = true, DataFolder = folder, Logs = "silo-2", Plain = false }, parsed.Options);
     }
 
     [Fact]

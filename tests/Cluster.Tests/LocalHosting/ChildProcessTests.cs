@@ -7,6 +7,8 @@ public sealed class ChildProcessTests
 {
     private readonly List<(bool IsError, string Line)> _output = [];
 
+    public ChildProcessTests() => SkipTest.WithoutShell();
+
     [Fact]
     public async Task Ended_AfterBothStreams_GivesTheExitCode()
     {

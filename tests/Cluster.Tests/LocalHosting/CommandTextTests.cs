@@ -10,16 +10,19 @@ public sealed class CommandTextTests
     [InlineData("/home/me/shop/.cluster", "/home/me", "cluster --data /home/me/shop/.cluster")]
     [InlineData("/home/me/shop/.cluster", "/home/me/shop-2", "cluster --data /home/me/shop/.cluster")]
     [InlineData("/tmp/try", "/tmp/try", "cluster --data /tmp/try")]
-    [InlineData("/tmp/it's here", "/tmp", @"cluster --data '/tmp/it'\''s here'")]
     public void Command_ForAFolderThatItWouldNotFind_NamesIt(string dataFolder, string workingDirectory, string expected) =>
         Assert.Equal(expected, CommandText.WithData("cluster", dataFolder, workingDirectory));
+
+    [Fact]
+    public void Quote_SuitsTheShellsOfTheSystem() =>
+        Assert.Equal(OperatingSystem.IsWindows() ? "\"it's here\"" : @"'it'\''s here'", CommandText.Quote("it's here"));
 
     [Fact]
     public void Command_OfACheckout_RunsItsProjectFromWhereOneStands()
     {
         var program = Path.Combine(Repository.Root, "AppHost", "bin", "Debug", "net10.0");
 
-        Assert.Equal("dotnet run --project src/Cluster.Cli --", CommandText.OfCheckout(program, Repository.Root));
+        Assert.Equal($"dotnet run --project {Path.Combine("src", "Cluster.Cli")} --", CommandText.OfCheckout(program, Repository.Root));
         Assert.Equal("dotnet run --project Cluster.Cli --", CommandText.OfCheckout(program, Path.Combine(Repository.Root, "src")));
         Assert.Equal(
             $"dotnet run --project {CommandText.Quote(Path.Combine(Repository.Root, "src", "Cluster.Cli"))} --",

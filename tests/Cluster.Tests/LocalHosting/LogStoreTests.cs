@@ -22,7 +22,7 @@ public sealed class LogStoreTests : IDisposable
     {
         _logs.Append("silo-1", true, "boom");
 
-        Assert.Equal("2026-01-02T03:04:05.000Z err boom\n", File.ReadAllText(_logs.FileOf("silo-1")));
+        Assert.Equal("2026-01-02T03:04:05.000Z err boom\n", Disk.ReadText(_logs.FileOf("silo-1")));
         var line = Assert.Single(_logs.Tail(n => n == "silo-1", 10));
         Assert.Equal(("silo-1", true, "boom"), (line.Resource, line.IsError, line.Text));
     }
@@ -57,7 +57,7 @@ public sealed class LogStoreTests : IDisposable
 
         Assert.Equal(LogStore.Kept, _logs.Tail(_ => true, int.MaxValue).Count);
         Assert.Equal("5", _logs.Tail(_ => true, int.MaxValue)[0].Text);
-        Assert.Equal(LogStore.Kept + 5, File.ReadAllLines(_logs.FileOf("redis")).Length);
+        Assert.Equal(LogStore.Kept + 5, Disk.ReadText(_logs.FileOf("redis")).Count('\n'));
     }
 
     [Fact]
@@ -97,8 +97,8 @@ public sealed class LogStoreTests : IDisposable
         using var second = new LogStore(_folder.FolderPath, _time);
         second.Append("redis", false, "second run");
 
-        Assert.Contains("second run", File.ReadAllText(second.FileOf("redis")), StringComparison.Ordinal);
-        Assert.Contains("first run", File.ReadAllText(Path.Combine(_folder.FolderPath, "redis.1.log")), StringComparison.Ordinal);
+        Assert.Contains("second run", Disk.ReadText(second.FileOf("redis")), StringComparison.Ordinal);
+        Assert.Contains("first run", Disk.ReadText(Path.Combine(_folder.FolderPath, "redis.1.log")), StringComparison.Ordinal);
     }
 
     [Fact]

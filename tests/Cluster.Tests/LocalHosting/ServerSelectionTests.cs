@@ -63,7 +63,7 @@ public sealed class ServerSelectionTests : IDisposable
         Assert.All(
             [redis, server, database],
             d => Assert.Equal(
-                ("Sqlite", $"Data Source={_folder.FolderPath}/cluster.db"), (d.ProviderType, d.ConnectionString)));
+                ("Sqlite", $"Data Source={Path.Combine(_folder.FolderPath, "cluster.db")}"), (d.ProviderType, d.ConnectionString)));
         Assert.True((await redis.CheckAsync(Cancelled)).IsHealthy);
     }
 

@@ -18,6 +18,7 @@ public sealed class SupervisorTests : IAsyncDisposable
 
     public SupervisorTests()
     {
+        SkipTest.WithoutShell();
         _record = RunRecord.Begin(Path.Combine(_folder.FolderPath, "run"));
         _logs = new LogStore(Path.Combine(_folder.FolderPath, "logs"), _time);
     }

@@ -11,6 +11,7 @@ public sealed class DirectTransportTests
     [Fact]
     public async Task Connection_AbortedAfterItsDisposal_ReportsItsEndAndDoesNotCrash()
     {
+        SkipTest.UnderWine("Wine 8 lacks an option of TCP keep-alive.");
         var token = TestContext.Current.CancellationToken;
         var transport = new DirectTransport(Options.Create(new SocketConnectionOptions()));
         await using var listener = await transport.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), token);

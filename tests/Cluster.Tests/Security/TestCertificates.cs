@@ -11,7 +11,11 @@ internal sealed class TestCertificates : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     /// <summary>Backdates the issuer, so that it can issue an expired certificate.</summary>
-    public TestCertificates() => new CertificateFolder(_folder.Path, Past).Issue([], TimeSpan.FromDays(1));
+    public TestCertificates()
+    {
+        SkipTest.WithoutCertificates();
+        new CertificateFolder(_folder.Path, Past).Issue([], TimeSpan.FromDays(1));
+    }
 
     /// <summary>A clock for issuing expired certificates.</summary>
     public static TimeProvider Past { get; } = new FakeTimeProvider(TimeProvider.System.GetUtcNow().AddYears(-1));

@@ -36,7 +36,7 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     {
         var run = await RunAsync("sql", "SELECT range AS id, 'x' AS name FROM range(5)", "--limit", "2");
 
-        Assert.Equal(["id name", "0 x", "1 x"], run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        Assert.Equal(["id name", "0 x", "1 x"], run.Output.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         Assert.StartsWith("Showing only the first 2 rows. Use --limit ROWS for more", run.Error, StringComparison.Ordinal);
     }

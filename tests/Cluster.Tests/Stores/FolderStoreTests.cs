@@ -18,6 +18,7 @@ public sealed class FolderStoreTests(StoreFixture stores) : StoreContract(stores
     [Fact]
     public async Task LinkOutOfTheFolder_AndTheSilosOwnData_AreRefused()
     {
+        SkipTest.WithoutLinks();
         using var outside = new TemporaryFolder();
         var settings = (await FilledAsync("registers/log")).Settings;
         var root = settings.Options.Url!;

@@ -5,7 +5,8 @@ namespace Cluster.Tests.Stores;
 /// <summary>Contract tests for all kinds of stores.</summary>
 public abstract class StoreContract(StoreFixture stores, string? program) : IClassFixture<StoreFixture>
 {
-    protected static readonly string[] AwkwardKeys = ["a b+c.csv", "day=2024-01-01%2012%3A00/x", "ü/中文.txt", "q?#&=;'<>.txt", "100%.gz"];
+    protected static readonly string[] AwkwardKeys =
+        ["a b+c.csv", "day=2024-01-01%2012%3A00/x", "ü/中文.txt", Disk.HasWindowsRules ? "q#&=;'.txt" : "q?#&=;'<>.txt", "100%.gz"];
 
     protected static CancellationToken Ended => TestContext.Current.CancellationToken;
 

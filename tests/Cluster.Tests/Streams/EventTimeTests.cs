@@ -60,13 +60,14 @@ public sealed class EventTimeTests
     [InlineData("America/Havana", "2024-03-09T05:00Z", 24, "2024-03-09T00-05:00 24|2024-03-10T01-04:00 23|2024-03-11T00-04:00 3")]
     [InlineData("Europe/Berlin", "2024-10-27T00:00Z", 1, "2024-10-27T02+02:00 1|2024-10-27T02+01:00 1|2024-10-27T03+01:00 1")]
     [InlineData("Asia/Kolkata", "2024-05-01T00:00Z", 1, "2024-05-01T05+05:30 1|2024-05-01T06+05:30 1|2024-05-01T07+05:30 1")]
+    [InlineData("W. Europe Standard Time", "2024-10-27T00:00Z", 1, "2024-10-27T02+02:00 1|2024-10-27T02+01:00 1|2024-10-27T03+01:00 1")]
     public void Windows_InATimeZone_FollowItsClock(string zone, string first, int hours, string expected)
     {
         var start = DateTimeOffset.Parse(first, System.Globalization.CultureInfo.InvariantCulture);
 
         var windows = PipelineTest.Run(
             (EventStream<DateTimeOffset> times) => times.WithTime(time => time, default, Idleness.Never)
-                .TumblingWindow(TimeSpan.FromHours(hours), TimeZoneInfo.FindSystemTimeZoneById(zone))
+                .TumblingWindow(TimeSpan.FromHours(hours), TimeZoneConverter.TZConvert.GetTimeZoneInfo(zone))
                 .GroupBy(_ => 0).Select(g => $"{g.LocalStart:yyyy-MM-ddTHHzzz} {g.Count()}"),
             Enumerable.Range(0, hours == 1 ? 3 : 50).Select(hour => start.AddHours(hour)),
             seeds: 2);

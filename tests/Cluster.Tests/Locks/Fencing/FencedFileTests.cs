@@ -55,11 +55,11 @@ public sealed class FencedFileTests : IDisposable
         using var done = new CancellationTokenSource();
         await new FencedFile(Path).WriteAsync(new string('a', 20_000), 1, Token);
         var reader = Task.Run(
-            async () =>
+            () =>
             {
                 while (!done.IsCancellationRequested)
                 {
-                    var text = await File.ReadAllTextAsync(Path);
+                    var text = Disk.ReadText(Path);
                     Assert.Equal(20_000, text.Length);
                     Assert.Single(text.Distinct());
                 }

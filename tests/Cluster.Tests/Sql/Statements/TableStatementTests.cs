@@ -7,6 +7,22 @@ namespace Cluster.Tests.Sql.Statements;
 public sealed class TableStatementTests(SqlCluster cluster)
 {
     [Fact]
+    public async Task Table_WithNamesThatWindowsForbidsOrConfuses_KeepsItsRows_InFoldersThatWindowsAllows()
+    {
+        string[] values = ["Paris", "paris", "a:b", "CON", "Ltd.", "x..", "a "];
+        var rows = string.Join(", ", values.Select((value, number) => $"('{value}', {number})"));
+        await cluster.ExecuteAsync($"""CREATE TABLE aux PARTITIONED BY ("nul.k") AS FROM (VALUES {rows}) t("nul.k", n)""");
+        await cluster.ExecuteAsync("UPDATE aux SET n = n + 1");
+        await cluster.ExecuteAsync("VACUUM aux RETAIN 0 HOURS");
+
+        Assert.Equal(string.Join("; ", values), await cluster.RowsAsync("""SELECT "nul.k" FROM aux ORDER BY n"""));
+        var folder = Path.Combine(cluster.StoreFolder, "tables", "aux-2");
+        var partitions = Directory.GetDirectories(folder).Select(path => Path.GetFileName(path)).Where(name => name.Contains('=')).ToList();
+        Assert.Equal(values.Order(), partitions.Select(name => Uri.UnescapeDataString(name.Split('=')[1])).Order());
+        Assert.DoesNotContain(partitions, WindowsNames.IsForbidden);
+    }
+
+    [Fact]
     public async Task Table_FromCsv_IsCreatedAppendedReplacedAndDropped()
     {
         var late = QueryFiles.Flights.Count(flight => flight.Delay > 30);

@@ -229,7 +229,7 @@ public sealed class BadRecordTests : IDisposable
     /// <summary>Writes a byte for each character.</summary>
     private void Write(string name, string text)
     {
-        using var file = File.Create(_folder.File(name));
+        using var file = new FileStream(_folder.File(name), FileMode.Create, FileAccess.Write, FileShare.Read);
         using Stream bytes = name.EndsWith(".gz") ? new GZipStream(file, CompressionLevel.Fastest) : file;
         bytes.Write(Encoding.Latin1.GetBytes(text));
     }

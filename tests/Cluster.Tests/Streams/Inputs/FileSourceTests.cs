@@ -248,9 +248,9 @@ public sealed class FileSourceTests : IDisposable
             Assert.Contains($"{file} does not fit Sale in line 4", run.Bad?.Error);
         }
 
-        // Save as an editor does, by moving a new file over the old one.
+        // Save as an editor does, by putting a new file in the place of the old one.
         File.WriteAllText(_folder.File("new"), File.ReadAllText(file).Replace("oops", """{"productId":4,"city":"Ulm","price":4}"""));
-        File.Move(_folder.File("new"), file, overwrite: true);
+        File.Replace(_folder.File("new"), file, _folder.File("backup"));
         Assert.Equal([new Sale(4, "Ulm", 4), new Sale(5, "Bonn", 5)], await ReadAsync(run));
     }
 

@@ -12,7 +12,7 @@ internal static class Logrotate
     /// <param name="day">The day in the <c>dateext</c> suffix. logrotate refuses to rotate twice with the same date.</param>
     public static void Run(string log, string directives, int day = 1)
     {
-        Assert.SkipUnless(File.Exists(Program), $"{Program} is missing. Install the package logrotate.");
+        Assert.SkipUnless(OperatingSystem.IsLinux() && File.Exists(Program), $"{Program} is missing. Install the package logrotate.");
         using var own = new TemporaryFolder();
         string[] lines = ["rotate 9", "createolddir", $"dateformat -202401{day:00}", .. directives.Split(", ")];
         File.WriteAllText(own.File("config"), $"{log} {{\n{string.Join('\n', lines)}\n}}\n");

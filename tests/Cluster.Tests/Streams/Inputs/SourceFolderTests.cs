@@ -54,7 +54,13 @@ public sealed class SourceFolderTests : IDisposable
     [InlineData("in/a.txt", "in/out.txt", false)]
     public void Output_ThatAnInputWouldRead_IsRefused(string input, string output, bool isRefused)
     {
-        Directory.CreateSymbolicLink(_folder.File("link"), Directory.CreateDirectory(_folder.File("in")).FullName);
+        Directory.CreateDirectory(_folder.File("in"));
+        if ($"{input} {output}".Contains("link", StringComparison.Ordinal))
+        {
+            SkipTest.WithoutLinks();
+            Directory.CreateSymbolicLink(_folder.File("link"), _folder.File("in"));
+        }
+
         (input, output) = (_folder.File(input), _folder.File(output));
         (object Source, object Sink)[] kinds =
         [
