@@ -24,6 +24,7 @@ public abstract class LeasedLockProviderContract<TSetting>(TSetting setting, ITe
     [Fact]
     public async Task Holder_StoppedForLongerThanItsLease_LosesTheLockAndLearnsSo()
     {
+        SkipTest.OnWindows("Windows has no signal that pauses a process.");
         var mine = await LockAsync();
         using var holder = await Setting.HoldAsync(Name);
         var first = await holder.AcquireAsync();

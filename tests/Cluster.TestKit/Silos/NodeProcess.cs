@@ -25,6 +25,8 @@ internal sealed class NodeProcess : IDisposable
 
     public string LogFile { get; }
 
+    private TextWriter Output { get; init; } = TextWriter.Null;
+
     public SiloExit Exit { get; }
 
     /// <summary>The silo's output so far.</summary>
@@ -65,7 +67,7 @@ internal sealed class NodeProcess : IDisposable
         var log = TextWriter.Synchronized(new StreamWriter(logFile, append: true) { AutoFlush = true });
         process.OutputDataReceived += (_, line) => log.WriteLine(line.Data);
         process.ErrorDataReceived += (_, line) => log.WriteLine(line.Data);
-        var node = new NodeProcess(name, process, url, logFile, checks);
+        var node = new NodeProcess(name, process, url, logFile, checks) { Output = log };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         return node;
@@ -139,13 +141,13 @@ internal sealed class NodeProcess : IDisposable
     public void Dispose()
     {
         if (!_process.HasExited)
-        {
             Kill();
-            _process.WaitForExit();
-        }
 
+        // This also waits for the last lines of output.
+        _process.WaitForExit();
         Exit.Dispose();
         _process.Dispose();
+        Output.Dispose();
     }
 
     /// <summary>The path of Cluster.Node in the same build configuration as these tests.</summary>

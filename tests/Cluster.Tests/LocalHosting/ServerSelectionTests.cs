@@ -212,7 +212,8 @@ public sealed class ServerSelectionTests : IDisposable
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => Selection(new()).SelectPostgresAsync(Cancelled));
 
         Assert.StartsWith(
-            $"{_folder.FolderPath}/pg contains data for PostgreSQL 7, which is not installed", thrown.Message, StringComparison.Ordinal);
+            $"{Path.Combine(_folder.FolderPath, "pg")} contains data for PostgreSQL 7, which is not installed", thrown.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -13,6 +13,8 @@ public sealed class DiskTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     public void Dispose() => _folder.Dispose();
 
     [Theory]
@@ -85,8 +87,8 @@ public sealed class DiskTests : IDisposable
         Task replace;
         using (File.OpenRead(target))
         {
-            replace = Task.Run(() => Disk.Replace(source, target), TestContext.Current.CancellationToken);
-            await Task.WhenAny(replace, Task.Delay(100, TestContext.Current.CancellationToken));
+            replace = Task.Run(() => Disk.Replace(source, target), Token);
+            await Task.WhenAny(replace, Task.Delay(100, Token));
             Assert.Equal("old", Disk.ReadText(target));
         }
 
@@ -107,7 +109,7 @@ public sealed class DiskTests : IDisposable
         if (!OperatingSystem.IsWindows())
             changes.Add(() => Disk.MoveFolder(_folder.File("other"), _folder.File("moved")));
 
-        var failures = await Task.WhenAll(changes.Select(change => Assert.ThrowsAsync<FileInUseException>(() => Task.Run(change))));
+        var failures = await Task.WhenAll(changes.Select(change => Assert.ThrowsAsync<FileInUseException>(() => Task.Run(change, Token))));
 
         Assert.All(failures, failure => Assert.Contains("Close that program", failure.Message, StringComparison.Ordinal));
         Assert.Equal(["new", "old"], [Disk.ReadText(source), Disk.ReadText(held)]);

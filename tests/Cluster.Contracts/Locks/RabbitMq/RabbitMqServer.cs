@@ -185,6 +185,9 @@ internal sealed class RabbitMqServer : IAsyncDisposable
 
     private static string? FindProgram()
     {
+        if (OperatingSystem.IsWindows())
+            return null;
+
         if (Environment.GetEnvironmentVariable("CLUSTER_RABBITMQ") is { Length: > 0 } named)
         {
             return File.Exists(named)
