@@ -28,7 +28,7 @@ internal static class LinkColumns
         if (StoreFiles.Inputs.Files.Count == 0 || !written.Sources.Any(ShowsNames))
             return text;
 
-        var uses = Of(database, Statement.Check(database, text), text);
+        var uses = Of(database, text);
         var finder = new NameFinder(text, uses, parameters);
         var edits = new List<(int, Func<string, string>)>();
         foreach (var source in uses.Sources.Where(source => ShowsNames(source) && !isView(NameOf(source)!)))

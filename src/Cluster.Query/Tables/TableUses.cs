@@ -38,7 +38,10 @@ internal sealed partial class TableUses
 
     public bool ShowsTables { get; private set; }
 
-    public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
+    public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) =>
+        Known.GetValue(query, _ => Of(database, text));
+
+    public static TableUses Of(DuckDBConnection database, string text)
     {
         var uses = new TableUses();
         var nodes = Nodes(Parse(database, text)).ToList();
@@ -49,7 +52,7 @@ internal sealed partial class TableUses
             is ("SHOW_FROM", _) or ("SHOW_UNQUALIFIED", "\"tables\"" or "__show_tables_expanded"));
         uses.Columns = new UsedColumns(uses, nodes[0]["statements"]![0]!["node"]!);
         return uses;
-    });
+    }
 
     /// <summary>Whether any expression in the query uses this column or table name.</summary>
     public bool Names(string name) => _names.Contains(name);

@@ -25,9 +25,9 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         string[] partitions = ["a/b", "NULL", "", "it's"];
 
         // Most line breaks are within quotes, and are followed by what looks like a row.
-        File.WriteAllLines(_input, Enumerable.Range(0, Rows)
-            .Select(n => $"{n},{partitions[n % 4]},{n % 7}.10,{n}.125,\"\"\"{n}\"\",\n1,a,1.1,2.5,\"\"\n2,b,1.1,2.5,x\n\"")
-            .Prepend("id,p,version,amount,note"));
+        File.WriteAllText(_input, string.Concat(Enumerable.Range(0, Rows)
+            .Select(n => $"{n},{partitions[n % 4]},{n % 7}.10,{n}.125,\"\"\"{n}\"\",\n1,a,1.1,2.5,\"\"\n2,b,1.1,2.5,x\n\"\n")
+            .Prepend("id,p,version,amount,note\n")));
     }
 
     private string[] DataFiles => Path.Combine(_cluster.StoreFolder, "tables", _name) is var folder && Directory.Exists(folder)
