@@ -5,6 +5,11 @@ clusterId: production
 serviceId: cluster
 imagePullSecrets: [] # for example [{ name: registry }]
 storageClass: "" # for all volumes; empty selects the default class
+fixedUserIds: true # false lets the platform choose each pod's user and group, as OpenShift does
+
+# silo, dashboard, cli and each bundled server also take Kubernetes' usual values: podLabels, podAnnotations, serviceAccountName,
+# nodeSelector, tolerations, affinity, priorityClassName, podSecurityContext, securityContext and resources.
+# silo and dashboard take extraVolumes and extraVolumeMounts too.
 
 silo:
   image: "" # required
@@ -17,16 +22,26 @@ silo:
   temporaryGiB: 20 # for SQL queries
   cacheGiB: 10 # for files from stores
   filesClaim: "" # an existing ReadWriteMany claim to mount at /files
-  serviceAccountName: ""
-  nodeSelector: {}
-  tolerations: []
-  env: [] # more settings, for example [{ name: Cluster__Data__AllowUploads, value: "true" }]
+  zones: ignore # or prefer, or require: spreads the silos over zones. Both need nodes with the label topology.kubernetes.io/zone
+  topologySpreadConstraints: [] # replaces the default, which prefers different hosts
+  settleMinutes: 10 # a starting silo that takes longer to catch up is restarted
+  env: [] # adds or replaces settings, for example [{ name: Cluster__Data__AllowUploads, value: "true" }]
   # Keeps Kubernetes from stopping a silo while another is down. Requires Kubernetes 1.30 and cluster-wide permissions.
   oneAtATime: true
 
 autoscaling:
   mode: none # none, cpu, or keda for the cluster's own recommendation
   maxReplicas: 9
+
+backups:
+  url: "" # a bucket for automatic backups, such as s3://your-backups/cluster. It becomes the store "vault"
+  period: "1.00:00:00"
+  keep: 7
+  tables: true
+
+cli:
+  image: "" # creates a pod in which to run the CLI
+  tlsSecret: dashboard-tls # its certificate. With access rules, it needs the role operator
 
 # A bundled server is one pod with one volume, without replicas or TLS.
 redis: { bundled: false, image: "redis:7", storage: 1Gi }

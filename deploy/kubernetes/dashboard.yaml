@@ -3,6 +3,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: dashboard
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   selector: { app.kubernetes.io/name: dashboard }
   sessionAffinity: ClientIP # an open page keeps its state in one pod
@@ -12,22 +13,27 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: dashboard
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   replicas: 1
   selector: { matchLabels: { app.kubernetes.io/name: dashboard } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: dashboard, cluster-client: "true" }
+      labels:
+        app.kubernetes.io/instance: cluster
+        app.kubernetes.io/name: dashboard
+        cluster-client: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: dashboard
           image: "cluster-dashboard"
@@ -52,8 +58,10 @@ spec:
               memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: temporary, mountPath: /tmp }

@@ -4,6 +4,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: silo
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app.kubernetes.io/name: silo } }
@@ -12,6 +13,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: silo
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -24,7 +26,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: silo
-  labels: { app.kubernetes.io/part-of: cluster }
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   serviceName: silo
   replicas: 3
@@ -35,19 +37,25 @@ spec:
   selector: { matchLabels: { app.kubernetes.io/name: silo } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: silo }
-      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/path: /metrics }
+      labels:
+        app.kubernetes.io/instance: cluster
+        app.kubernetes.io/name: silo
+      annotations:
+        prometheus.io/path: /metrics
+        prometheus.io/port: "8080"
+        prometheus.io/scrape: "true"
     spec:
       terminationGracePeriodSeconds: 40 # a silo takes up to 25 s to hand its grains over
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -94,7 +102,8 @@ spec:
             - { name: links, containerPort: 30001 }
           # The startup probe blocks a rolling update until all registers are fully replicated again. After startup, a silo stays ready
           # while replicas catch up.
-          startupProbe: { httpGet: { path: /settled, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 300 }
+          startupProbe:
+            { httpGet: { path: /settled, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 300 }
           readinessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 5, timeoutSeconds: 4 }
           livenessProbe: { httpGet: { path: /alive, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3 }
           # A volume's sizeLimit reserves nothing. The request for ephemeral storage covers /tmp, /cache and logs.
@@ -107,8 +116,10 @@ spec:
               memory: 1Gi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: temporary, mountPath: /tmp }

@@ -92,7 +92,16 @@ tests:
     input_series:
       - { series: 'cluster_backup_age_seconds{job="j", instance="a"}', values: 0+60x60 }
       - { series: 'cluster_backup_period_seconds{job="j", instance="a"}', values: 600x60 }
+      - { series: 'cluster_backup_damaged_tables{job="j", instance="a"}', values: 0x10 1x10 }
     alert_rule_test:
+      - { alertname: ClusterBackupDamaged, eval_time: 5m }
+      - alertname: ClusterBackupDamaged
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: The last backup of j found damaged tables.
+              description: Run 'cluster backups check'.
       - { alertname: ClusterBackupOverdue, eval_time: 45m }
       - alertname: ClusterBackupOverdue
         eval_time: 46m

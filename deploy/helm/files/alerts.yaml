@@ -58,3 +58,9 @@ groups:
         annotations:
           summary: "The automatic backup of {{ $labels.job }} is overdue."
           description: The dashboard's overview and the log of the oldest silo give the reason.
+      - alert: ClusterBackupDamaged
+        expr: max by (job) (cluster_backup_damaged_tables) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The last backup of {{ $labels.job }} found damaged tables."
+          description: Run 'cluster backups check'.

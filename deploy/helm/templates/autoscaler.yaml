@@ -3,6 +3,7 @@ apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
   name: silo
+  labels: {{ include "cluster.labels" . }}
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: silo }
   minReplicas: {{ .Values.silo.replicas }}

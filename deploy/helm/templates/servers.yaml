@@ -33,30 +33,30 @@ volumeMounts: [{ name: data, mountPath: /data }]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: { name: {{ $name }} }
+metadata: { name: {{ $name }}, labels: {{ include "cluster.labels" $ }} }
 spec:
   serviceName: {{ $name }}
   selector: { matchLabels: { app.kubernetes.io/name: cluster-{{ $name }} } }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: cluster-{{ $name }} }
+      {{- include "cluster.podMetadata" (list $ $server (dict "app.kubernetes.io/name" (print "cluster-" $name)) dict) | nindent 6 }}
     spec:
-      {{- include "cluster.pod" (list $.Values 999) | nindent 6 }}
+      {{- include "cluster.pod" (list $.Values $server 999) | nindent 6 }}
       containers:
         - name: {{ $name }}
           image: {{ quote $server.image }}
           {{- include (print "cluster.server." $name) $ | nindent 10 }}
           ports: [{ containerPort: {{ $port }} }]
-          resources: { requests: { cpu: 100m, memory: 512Mi } }
-          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          resources: {{ $server.resources | default (dict "requests" (dict "cpu" "100m" "memory" "512Mi")) | toJson }}
+          {{- include "cluster.securityContext" (list $server false) | nindent 10 }}
       {{- if eq $name "postgres" }}
       volumes: [{ name: socket, emptyDir: {} }] # the image's own folder may belong to another user
       {{- end }}
-  {{- include "cluster.volume" (list $.Values $server.storage) | nindent 2 }}
+  {{- include "cluster.volume" (list $ $name $server.storage) | nindent 2 }}
 ---
 apiVersion: v1
 kind: Service
-metadata: { name: {{ $name }} }
+metadata: { name: {{ $name }}, labels: {{ include "cluster.labels" $ }} }
 spec:
   selector: { app.kubernetes.io/name: cluster-{{ $name }} }
   ports: [{ port: {{ $port }} }]

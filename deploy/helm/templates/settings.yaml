@@ -6,7 +6,10 @@
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap
-metadata: { name: cluster }
+metadata:
+  name: cluster
+  labels: {{ include "cluster.labels" . }}
+  annotations: { helm.sh/resource-policy: keep } # like the volumes, whose IDs it records
 data:
   {{- toYaml $ids | nindent 2 }}
   Orleans__Clustering__ProviderType: Redis

@@ -3,6 +3,7 @@ apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
   name: silo
+  labels: { app.kubernetes.io/part-of: cluster, app.kubernetes.io/instance: "cluster" }
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: StatefulSet, name: silo }
   minReplicas: 3

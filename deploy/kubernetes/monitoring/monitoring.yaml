@@ -95,6 +95,13 @@ spec:
         for: 30m
         labels:
           severity: warning
+      - alert: ClusterBackupDamaged
+        annotations:
+          description: Run 'cluster backups check'.
+          summary: The last backup of {{ $labels.job }} found damaged tables.
+        expr: max by (job) (cluster_backup_damaged_tables) > 0
+        labels:
+          severity: warning
     - name: cluster-pods
       rules:
       - alert: ClusterSiloPodDown

@@ -33,6 +33,25 @@ spec:
     - expression: params.status.replicas <= params.spec.replicas || variables.index + 1 >= params.status.replicas
       message: This silo is not stopped before the silos with higher numbers have been removed.
 ---
+# A manifest without "replicas", or a mistyped number, would leave the registers without a majority to spare.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-three-silos
+spec:
+  paramKind: { apiVersion: apps/v1, kind: StatefulSet }
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [statefulsets, statefulsets/scale], resourceNames: [silo] }
+  matchConditions:
+    - name: of-a-cluster
+      expression: params.metadata.?labels['app.kubernetes.io/part-of'].orValue('') == 'cluster'
+  variables:
+    - { name: wanted, expression: "object.spec.?replicas.orValue(0)" }
+  validations:
+    - expression: variables.wanted == 0 || variables.wanted >= 3 || variables.wanted >= oldObject.spec.?replicas.orValue(0)
+      message: A cluster keeps at least three silos. Set replicas to 3 or more, or to 0 for a full stop.
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -40,4 +59,13 @@ metadata:
 spec:
   policyName: cluster-silos-one-at-a-time
   paramRef: { name: silo, parameterNotFoundAction: Allow } # the StatefulSet in the pod's namespace
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-three-silos
+spec:
+  policyName: cluster-three-silos
+  paramRef: { name: silo, parameterNotFoundAction: Allow }
   validationActions: [Deny]
