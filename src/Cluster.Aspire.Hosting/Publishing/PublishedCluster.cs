@@ -151,17 +151,18 @@ internal sealed partial class PublishedCluster(IResourceBuilder<ClusterResource>
             IEnumerable<IResource> targets = container.GetComputeEnvironment() is { } chosen
                 ? [chosen]
                 : _builder.Resources.OfType<IComputeEnvironmentResource>();
-            if (targets.FirstOrDefault(UsesEmptyDir) is { } target
+            if (targets.FirstOrDefault(IsTiedToThePod) is { } target
                 && !container.Annotations.Any(annotation => annotation.GetType().Name == "KubernetesPersistentVolumeBindingAnnotation"))
             {
                 throw new DistributedApplicationException(
-                    $"'{target.Name}' would keep the data of {container.Name} in an emptyDir, which is lost with its pod. "
+                    $"'{target.Name}' would keep the data of {container.Name} in an emptyDir or a hostPath, which a moved pod loses. "
                     + "Set its DefaultStorageType to \"pvc\", or use the Helm chart of docs/operations/kubernetes.md.");
             }
         }
 
-        static bool UsesEmptyDir(IResource target) => string.Equals(
-            target.GetType().GetProperty("DefaultStorageType")?.GetValue(target) as string, "emptyDir", StringComparison.OrdinalIgnoreCase);
+        static bool IsTiedToThePod(IResource target) =>
+            target.GetType().GetProperty("DefaultStorageType")?.GetValue(target) is string type
+            && type.ToUpperInvariant() is "EMPTYDIR" or "HOSTPATH";
     }
 
     private static void AddDefaults(IResource resource, IEnumerable<KeyValuePair<string, object>> defaults) =>

@@ -90,7 +90,10 @@ internal sealed class PublishedServers(IResourceBuilder<ClusterResource> cluster
         // Before version 18, the image keeps its data in an anonymous volume within this folder.
         var tag = postgres.Resource.Annotations.OfType<ContainerImageAnnotation>().LastOrDefault()?.Tag ?? "";
         var targets = postgres.Resource.Annotations.OfType<ContainerMountAnnotation>().Select(mount => mount.Target.TrimEnd('/'));
-        if (int.TryParse(tag.Split('.', '-')[0], out var major) && major < 18
+
+        // The tags of pgvector and TimescaleDB name the version as pg17.
+        var version = tag.Split('-').FirstOrDefault(part => part.StartsWith("pg", StringComparison.Ordinal))?[2..] ?? tag;
+        if (int.TryParse(version.Split('.', '-')[0], out var major) && major < 18
             && targets.Where(target => IsWithin(target, "/var/lib/postgresql")).ToList() is ["/var/lib/postgresql"])
         {
             throw new DistributedApplicationException(
