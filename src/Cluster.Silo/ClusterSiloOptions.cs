@@ -35,6 +35,13 @@ public sealed class ClusterSiloOptions
     public int Votes { get; set; } = 2;
 
     /// <summary>
+    /// Gets or sets how long a silo may be silent while its port accepts connections, before it gets votes. Such a silo is overloaded or
+    /// paused, and has not crashed. If the registers' quorum depends on it, it has 20 times as long. 0 to 1 hour; the default is 15 s.
+    /// </summary>
+    [Range(typeof(TimeSpan), "00:00:00", "01:00:00", ErrorMessage = OutOfRange)]
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>
     /// Gets or sets the timeout for calls to Cluster's grains, unless the method specifies its own. 100 ms to 1 hour; the default is 10 s.
     /// </summary>
     /// <remarks>

@@ -1,6 +1,9 @@
 namespace Cluster;
 
-/// <summary>Thrown when no silo could be reached before the deadline. The call is guaranteed to have had no effect.</summary>
+/// <summary>
+/// Thrown when a call could not be sent before its deadline: no silo could be reached, or the cluster is overloaded. The call is
+/// guaranteed to have had no effect.
+/// </summary>
 [GenerateSerializer, Alias("Cluster.ClusterUnreachableException")]
 public sealed class ClusterUnreachableException : ClusterException
 {

@@ -9,7 +9,7 @@ namespace Cluster;
 /// <see cref="ClusterClientOptions.AttemptTimeout"/>, and immediately when its connection or target silo fails. Attempts run concurrently;
 /// the first response wins and the others are ignored. An exception thrown by the method counts as a response and is not retried. If no
 /// response arrives by the deadline, the call throws <see cref="OutcomeUnknownException"/>, or <see cref="ClusterUnreachableException"/> if
-/// nothing could be sent.
+/// nothing could be sent. While many calls are slow, a budget limits the extra attempts.
 /// </para>
 /// <para>
 /// All other calls are sent once and never retried. At the deadline they throw <see cref="OutcomeUnknownException"/>, or Orleans' own

@@ -52,6 +52,9 @@ internal sealed class BackupCommand : CliCommand
         write($"{file}: {Describe(summary)}");
         write($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
         WriteOmitted(context, summary);
+        foreach (var table in summary.Tables.Where(table => table.Warning is not null))
+            context.WriteNote($"Warning: the table {table.Name}: {table.Warning}");
+
         if (summary.AbsentSilos.Count > 0)
             context.WriteNote($"The backup lacks any weaker writes that had reached only {string.Join(", ", summary.AbsentSilos)}.");
 
@@ -83,7 +86,7 @@ internal sealed class BackupCommand : CliCommand
         + $"{Count(backup.TransactionalGrains, "transactional grain")}, {Count(backup.Sagas, "saga")} "
         + $"and {Count(backup.GrainStates, "grain state")}";
 
-    private static string Count(long number, string what) => $"{number:N0} {what}{(number == 1 ? "" : "s")}";
+    public static string Count(long number, string what) => $"{number:N0} {what}{(number == 1 ? "" : "s")}";
 
     private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, bool withTables, CancellationToken token)
     {

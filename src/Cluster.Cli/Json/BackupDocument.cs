@@ -14,7 +14,8 @@ internal sealed record BackupDocument(
     IReadOnlyList<string> AbsentSilos,
     IReadOnlyList<string> Omitted,
     long Bytes,
-    string Checksum)
+    string Checksum,
+    IReadOnlyList<BackupTable> Tables)
 {
     public static BackupDocument From(string file, BackupSummary backup) => new(
         file,
@@ -27,8 +28,20 @@ internal sealed record BackupDocument(
         backup.AbsentSilos,
         backup.Omitted,
         backup.Bytes,
-        backup.Checksum);
+        backup.Checksum,
+        backup.Tables);
 }
+
+/// <summary>An item of <c>backups list</c> and <c>backups check</c>.</summary>
+/// <param name="Problem">Why the file cannot be restored. <paramref name="Backup"/> is then null.</param>
+internal sealed record StoredBackupDocument(string File, bool IsWhole, string? Problem, BackupDocument? Backup)
+{
+    public static StoredBackupDocument From(StoredBackup stored) =>
+        new(stored.Path, stored.IsWhole, stored.Problem, stored.Summary is { } summary ? BackupDocument.From(stored.Path, summary) : null);
+}
+
+/// <summary>The output of <c>backups restore</c>.</summary>
+internal sealed record RestoredTableDocument(string File, string Table);
 
 /// <summary>The output of <c>restore</c>.</summary>
 /// <param name="IsDone">False with <c>--no-wait</c>.</param>

@@ -21,6 +21,8 @@ namespace Cluster.Cli.Json;
 /// <summary>The CLI's JSON format: camel case, enums by name, and minimal escaping.</summary>
 [JsonSerializable(typeof(ActionDocument))]
 [JsonSerializable(typeof(BackupDocument))]
+[JsonSerializable(typeof(IReadOnlyList<StoredBackupDocument>))]
+[JsonSerializable(typeof(RestoredTableDocument))]
 [JsonSerializable(typeof(RestoreDocument))]
 [JsonSerializable(typeof(RecoverDocument))]
 [JsonSerializable(typeof(CertificatesDocument))]
@@ -56,6 +58,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaKind>))]
 [JsonSerializable(typeof(SagaBulkResult))]
+[JsonSerializable(typeof(Sagas.SagaPurgeDocument))]
 [JsonSerializable(typeof(SagaStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStatus>))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStepRun>))]

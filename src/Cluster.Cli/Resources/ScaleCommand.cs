@@ -36,6 +36,9 @@ internal sealed class ScaleCommand : CliCommand
     private async Task<int> ScaleAsync(CommandContext context, ControlClient control, string group, CancellationToken cancellationToken)
     {
         var count = context.Arguments.GetRequiredValue(_count);
+        if (_wait.Waits(context.Arguments) && count > 0)
+            await HandOverAsync(context, await control.GetResourcesAsync(cancellationToken), group, count, cancellationToken);
+
         var resources = await control.ScaleAsync(group, count, cancellationToken);
         if (_wait.Waits(context.Arguments))
         {
@@ -51,6 +54,21 @@ internal sealed class ScaleCommand : CliCommand
 
         ResourceReport.Write(context, "scale", group, [.. resources.Where(r => r.Group == group)]);
         return ExitCode.Ok;
+    }
+
+    /// <summary>Moves the replicas of surplus silos while they run. A stopping silo has only seconds for that.</summary>
+    private static async Task HandOverAsync(
+        CommandContext context, IReadOnlyList<ResourceStatus> resources, string group, int count, CancellationToken cancellationToken)
+    {
+        var members = resources.Where(r => r.Group == group).OrderBy(r => r.Name.Length).ThenBy(r => r.Name, StringComparer.Ordinal);
+        var surplus = members.Skip(count).Where(r => r.ProcessId is not null).Select(r => r.Name).ToList();
+        if (surplus.Count == 0)
+            return;
+
+        await using var connection = await context.ConnectAsync(cancellationToken);
+        var silos = connection.Client.Silos;
+        var active = (await silos.ListAsync(cancellationToken: cancellationToken)).Where(silo => silo.State == "Active");
+        await Task.WhenAll(surplus.Intersect(active.Select(silo => silo.Name)).Select(silo => silos.LeaveAsync(silo, cancellationToken)));
     }
 
     /// <summary>True when exactly <paramref name="count"/> replicas are running and none is starting or stopping.</summary>

@@ -105,10 +105,11 @@ internal sealed class StatusCommand : CliCommand
         }
 
         rows.Add(status.Silos is { } silos ? SiloTable.Create(silos, now) : new Text($"Cannot query the silos: {status.SilosError}"));
-        if (status.Silos?.FirstOrDefault(silo => (silo.StorageProblem ?? silo.QuorumProblem) is not null) is { } stalled)
+        string? ProblemOf(SiloInfo silo) => silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now);
+        if (status.Silos?.FirstOrDefault(silo => ProblemOf(silo) is not null) is { } stalled)
         {
             rows.Add(new Text(""));
-            rows.Add(new Text($"{stalled.Name} reports: {stalled.StorageProblem ?? stalled.QuorumProblem}", new Style(Color.Red)));
+            rows.Add(new Text($"{stalled.Name} reports: {ProblemOf(stalled)}", new Style(Color.Red)));
         }
 
         return new Rows(rows);

@@ -18,5 +18,6 @@ internal sealed class SagaCommand : Command
         Add(SagaInterveneCommand.Skip());
         Add(SagaInterveneCommand.Cancel());
         Add(SagaInterveneCommand.Terminate());
+        Add(new SagaPurgeCommand());
     }
 }

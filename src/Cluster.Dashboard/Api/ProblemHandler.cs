@@ -42,6 +42,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         ControlException control => ((int?)control.Status ?? StatusCodes.Status503ServiceUnavailable, control.Message),
         BadHttpRequestException { InnerException: JsonException json } => (StatusCodes.Status400BadRequest, DescribeJson(endpoint, json)),
         BadHttpRequestException bad => (bad.StatusCode, DescribeParameter(endpoint, bad.Message)),
+        SqlFailedException { IsTransient: true } => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         SqlFailedException or LearningFailedException => (StatusCodes.Status400BadRequest, exception.Message),
         // Remove the library's parameter name, which .NET appends.
         ArgumentException argument => (
@@ -51,6 +52,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         FileStoreException { Error: FileStoreError.NotFound } => (StatusCodes.Status404NotFound, exception.Message),
         FileStoreException { Error: FileStoreError.Changed } => (StatusCodes.Status409Conflict, exception.Message),
         FileStoreException { Error: FileStoreError.Unavailable } => (StatusCodes.Status503ServiceUnavailable, exception.Message),
+        FileStoreException { Error: FileStoreError.Full } => (StatusCodes.Status507InsufficientStorage, exception.Message),
         FileStoreException => (StatusCodes.Status400BadRequest, exception.Message),
         AccessDeniedException => (StatusCodes.Status403Forbidden, exception.Message),
         MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),

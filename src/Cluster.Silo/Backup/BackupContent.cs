@@ -36,7 +36,7 @@ internal abstract record BackupContent
     /// <summary>Whether a row holds user data. In format 1, the platform's own rows have no owner.</summary>
     public static bool IsData(GrainRow row) => row.Payload is not null && (row.State, row.Owner?.Split('/')[0]) is not
         (("locks", "lockshard" or null or "") or ("registers", null or "") or ("scaling", "scaling")
-            or (_, "cluster-registers" or "registers-mark"));
+            or (_, "cluster-registers" or "registers-mark" or "saga-archive"));
 
     /// <summary>Whether a state is a counter, set or map. One that was never added to looks absent and is not replicated.</summary>
     public static bool IsSpreadByComparison(ConvergentState state) => state.Value is null && state.Digest != ConvergentState.Empty.Digest;

@@ -11,7 +11,8 @@ namespace Cluster.Silo.Backup;
 
 /// <summary>Holds the state of one backup or upload between client calls, and ends the transfer if the client times out.</summary>
 [GrainType("backup"), Immovable, PreferLocalPlacement]
-internal sealed class BackupGrain(BackupSource source, StoredBackups stored, RestoreSeed seed, MessageLimit limit, TimeProvider time)
+internal sealed class BackupGrain(
+    BackupSource source, StoredBackups stored, RestoreSeed seed, TableRestore tables, MessageLimit limit, TimeProvider time)
     : Grain, IBackupGrain, IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
@@ -21,6 +22,7 @@ internal sealed class BackupGrain(BackupSource source, StoredBackups stored, Res
     private Task _writing = Task.CompletedTask;
     private FileStream? _upload;
     private TableCopies? _copies;
+    private bool _skipsDamaged;
     private bool _hasStaged;
     private long _sent;
     private long _calledAt;
@@ -73,14 +75,38 @@ internal sealed class BackupGrain(BackupSource source, StoredBackups stored, Res
         await using (var upload = _upload ?? throw Interrupted())
             Disk.Flush(upload);
         _upload = null;
-        await seed.RestoreAsync(Id, replace, tokensAbove, _copies, cancellationToken);
+        await seed.RestoreAsync(Id, replace, tokensAbove, _copies, _skipsDamaged, cancellationToken);
     });
 
-    public Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken) =>
-        RunAsync(() => stored.CreateAsync(path, withTables, cancellationToken));
+    public async Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken)
+    {
+        var summary = await RunAsync(() => stored.CreateAsync(path, withTables, rereads: _ => _ => true, cancellationToken));
+        return BackupSummary.DescribeDamage(summary.Tables) is { Length: > 0 } damage
+            ? throw new ClusterException($"The backup {path} was written, but is incomplete. {damage}")
+            : summary;
+    }
 
-    public Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken) =>
-        RunAsync(() => stored.VerifyAsync(path, readsCopies: true, cancellationToken));
+    public async Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken)
+    {
+        var summary = await RunAsync(() => stored.VerifyAsync(path, cancellationToken));
+        return summary.Tables.Any(table => table.Problem is not null) ? throw BackupSummary.Damaged(summary.Tables) : summary;
+    }
+
+    public Task<StoredBackup[]> InspectAsync(string? path, bool checks, CancellationToken cancellationToken) =>
+        RunAsync(() => stored.InspectAsync(path, checks ? CopyCheck.Repair : CopyCheck.Lengths, cancellationToken));
+
+    public Task<bool> RestoreTableAsync(string path, string table, string newName, CancellationToken cancellationToken) =>
+        RunAsync(async () =>
+        {
+            var (saved, copies) = await stored.OpenTablesAsync(path, cancellationToken);
+            await tables.RestoreOneAsync(saved, copies, table, newName, Id, cancellationToken);
+        });
+
+    public Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken)
+    {
+        _skipsDamaged = true;
+        return RestoreFromStoreAsync(path, replace, tokensAbove, cancellationToken);
+    }
 
     public async Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken)
     {

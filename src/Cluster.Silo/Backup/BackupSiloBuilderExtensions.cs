@@ -16,7 +16,8 @@ internal static class BackupSiloBuilderExtensions
         services.AddSingleton<RestoreOrders>();
         services.AddSingleton<RestoreSeed>();
         services.AddSingleton<StoredBackups>();
-        services.AddSingleton<TableCut>();
+        services.AddSingleton<TableRestore>();
+        services.AddHealthChecks().AddCheck<BackupHealthCheck>("backup", tags: ["advisory"]);
         services.AddSection<ClusterBackupOptions>(builder.Configuration, ClusterBackupOptions.SectionName);
         services.AddLifecycleParticipant<BackupSchedule>();
         services.AddLifecycleParticipant<RestoreAgent>();

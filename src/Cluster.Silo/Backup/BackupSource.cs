@@ -34,7 +34,7 @@ internal sealed class BackupSource(
                 await using var cut = new ClusterCut(silos, time);
                 var takenAt = time.GetUtcNow();
                 if (await TryCutAsync(cut, SnapshotAsync) is { } plan)
-                    return await WriteAsync(to, cut, plan, rows, versions, takenAt, cancellationToken);
+                    return await WriteAsync(to, cut, plan, rows, await ListAsync(), takenAt, cancellationToken);
             }
 
             await Task.Delay(Pause, time, cancellationToken);
@@ -45,6 +45,18 @@ internal sealed class BackupSource(
             $"For {RetryTimeout.TotalSeconds:0} s there was no moment at which grain storage and a majority of each register's replicas "
             + $"answered{(tables is null ? "" : ", and no table changed")}. No backup was written. "
             + "See 'cluster status'; if disks are permanently lost, run 'cluster recover'.");
+
+        async Task<List<BackupContent>?> ListAsync()
+        {
+            if (tables is null)
+                return null;
+
+            List<BackupContent> content = [new BackupContent.Catalog(versions!.Catalog)];
+            foreach (var table in versions.Tables)
+                content.AddRange(await tables.ListAsync(table, cancellationToken));
+
+            return content;
+        }
 
         // Streams keep their positions in grain storage. Versions that are the same before and after its snapshot match those positions.
         async Task SnapshotAsync(CancellationToken deadline)
@@ -61,19 +73,13 @@ internal sealed class BackupSource(
 
     /// <summary>Writes the registers of a cut, and the rows of grain storage and the tables where they are given.</summary>
     public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(
-        Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, TableVersions? tables, DateTimeOffset takenAt,
+        Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, List<BackupContent>? tables, DateTimeOffset takenAt,
         CancellationToken cancellationToken)
     {
         using var writer = new BackupWriter(to, cancellationToken, tables is not null);
         await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity?.FirstEpoch ?? 0));
-        var copies = new List<BackupContent.TableCopy>();
-        if (tables is not null)
-        {
-            foreach (var table in tables.Tables)
-                copies.AddRange(await TableCut.ListAsync(table, cancellationToken));
-            foreach (var content in copies.Prepend<BackupContent>(new BackupContent.Catalog(tables.Catalog)))
-                await writer.WriteAsync(content);
-        }
+        foreach (var content in tables ?? [])
+            await writer.WriteAsync(content);
 
         if (rows is not null)
         {
@@ -91,7 +97,7 @@ internal sealed class BackupSource(
 
         var omitted = rows is null ? [] : await files.DescribeAsync(tables is not null, cancellationToken);
         await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)], omitted);
-        return copies;
+        return [.. (tables ?? []).OfType<BackupContent.TableCopy>()];
     }
 
     private CutPlan? Plan(IReadOnlyList<BackupHostStatus> silos) =>

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Cluster.Backup;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Layout;
+using Cluster.Silo.Transactions.Hosting;
 
 namespace Cluster.Silo.Backup;
 
@@ -90,7 +91,7 @@ internal sealed class BackupWriter : IDisposable
                 _rows++;
                 break;
             case BackupContent.Register register when register.Name.StartsWith(ReservedNames.Participants, StringComparison.Ordinal):
-                _participants++;
+                _participants += register.Name == ReservedNames.Participants + EpochFloor.Name ? 0 : 1;
                 break;
             case BackupContent.Register register when register.Name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal):
                 _sagas++;

@@ -12,7 +12,7 @@ namespace Cluster.Silo.Backup;
 internal sealed class RestoreSeed(
     BackupHosts hosts,
     BackupSource source,
-    TableCut tables,
+    TableRestore tables,
     RestoreOrders orders,
     ReplicaStorage storage,
     RegisterSpace space,
@@ -45,14 +45,15 @@ internal sealed class RestoreSeed(
     }
 
     /// <summary>Restores the backup that was written to the stage.</summary>
-    public async Task RestoreAsync(Guid id, bool mayReplace, long tokensAbove, TableCopies? copies, CancellationToken cancellationToken)
+    public async Task RestoreAsync(
+        Guid id, bool mayReplace, long tokensAbove, TableCopies? copies, bool skipsDamaged, CancellationToken cancellationToken)
     {
         var staged = Stage(id);
         await using var file = File.OpenRead(staged.BackupPath);
         var summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
 
         // Copying can take long, so it comes before the floor and the lock epochs are chosen.
-        if (await tables.RestoreAsync(file, copies, id, cancellationToken) is { } catalog)
+        if (await tables.RestoreAllAsync(SavedTables.Read(file), copies, id, skipsDamaged, cancellationToken) is { } catalog)
             staged.SaveCatalog(catalog);
         var floor = await BuildAsync(staged, summary.TakenAt, tokensAbove, cancellationToken);
         await CheckAsync(mayReplace);

@@ -24,7 +24,6 @@ internal sealed class GraphFiles(Guid id, LearningServices services, Cancellatio
     public const string RunPrefix = "run-";
 
     private const string Root = ".tmp/graphs/";
-    private static readonly TimeSpan Kept = TimeSpan.FromDays(1);
 
     public VertexTable Vertices =>
         services.Blocks.Get(new BlockKey(id, 0, -1), () => Read<VertexTable>(VerticesName), table => table.Bytes);
@@ -67,18 +66,10 @@ internal sealed class GraphFiles(Guid id, LearningServices services, Cancellatio
     public void WriteBytes(string name, byte[] content) => Store.PutAsync(KeyOf(name), content, cancellationToken).GetAwaiter().GetResult();
 
     /// <summary>Deletes the graph's files whose names begin with a prefix.</summary>
-    public Task DeleteAsync(string prefix) => DeleteAsync(KeyOf(prefix), DateTimeOffset.MaxValue);
+    public Task DeleteAsync(string prefix) =>
+        TemporaryFiles.DeleteAsync(Store, KeyOf(prefix), DateTimeOffset.MaxValue, CancellationToken.None);
 
-    /// <summary>Checks that the store is writable, and deletes expired graphs that clients did not delete.</summary>
-    public async Task PrepareAsync()
-    {
-        await Store.CheckWritableAsync(cancellationToken);
-        await DeleteAsync(Root, services.Time.GetUtcNow() - Kept);
-    }
-
-    private async Task DeleteAsync(string prefix, DateTimeOffset before) => await Parallel.ForEachAsync(
-        (await Store.ListAsync(prefix, CancellationToken.None)).Where(file => file.Modified < before),
-        async (file, stop) => await Store.DeleteAsync(file.Key, stop));
+    public Task CheckWritableAsync() => Store.CheckWritableAsync(cancellationToken);
 
     private string KeyOf(string name) => $"{Root}{id:N}/{name}";
 

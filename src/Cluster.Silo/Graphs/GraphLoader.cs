@@ -21,7 +21,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
     public Task<ReadGraphResult> ReadAsync(ReadGraphTask task) => Task.Run(
         async () =>
         {
-            await new GraphFiles(Guid.Empty, services, cancellationToken).PrepareAsync();
+            await new GraphFiles(Guid.Empty, services, cancellationToken).CheckWritableAsync();
             var table = await EdgeTable.FindAsync(task, services, workers, cancellationToken);
             var files = new GraphFiles(table.Source.Id, services, cancellationToken);
             try

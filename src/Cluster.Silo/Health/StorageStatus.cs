@@ -4,8 +4,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cluster.Silo.Health;
 
-/// <summary>Reports to clients whether grain storage and the membership store respond. It pings only while clients ask.</summary>
-internal sealed class StorageStatus(IEnumerable<GrainDatabase> databases, MembershipStoreWatch membership, TimeProvider time)
+/// <summary>Reports full disks, and whether grain storage and the membership store respond. It looks only while clients ask.</summary>
+internal sealed class StorageStatus(
+    IEnumerable<GrainDatabase> databases, IEnumerable<IDiskStatus> disks, MembershipStoreWatch membership, TimeProvider time)
 {
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(3);
 
@@ -39,7 +40,9 @@ internal sealed class StorageStatus(IEnumerable<GrainDatabase> databases, Member
             return _ping = Task.Run(async () =>
             {
                 var result = await _check.CheckHealthAsync(new HealthCheckContext());
-                _problem = result.Status == HealthStatus.Healthy ? null : result.Description;
+                _problem = result.Status == HealthStatus.Healthy
+                    ? disks.Select(disk => disk.FindFullDisk()).FirstOrDefault(full => full is not null)
+                    : result.Description;
             });
         }
     }

@@ -17,9 +17,13 @@ internal sealed partial class EvictionGuard(
     IClusterMembershipService membership,
     ILocalSiloDetails local,
     IOptions<ClusterMembershipOptions> options,
+    IOptions<ClusterSiloOptions> own,
+    IQuorumStatus quorum,
     TimeProvider time,
     ILogger<EvictionGuard> logger)
 {
+    private const int NeededSiloFactor = 20;
+
     private readonly ConcurrentDictionary<SiloAddress, bool> _loggedJoiners = new();
     private string? _logged;
 
@@ -46,7 +50,16 @@ internal sealed partial class EvictionGuard(
 
         peers.Suspect(silo);
         Report(view);
-        return view.Outnumbers(suspect) && peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
+        var isCalm = peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
+        return isCalm && view.Outnumbers(suspect) && !MayBeSlow(view, suspect);
+    }
+
+    /// <summary>An eviction ends a slow silo. If the others have no quorum without it, that frees little and prolongs the outage.</summary>
+    private bool MayBeSlow(PeerView view, Peer suspect)
+    {
+        var isNeeded = quorum.Problem is not null || !view.HasMajority;
+        return suspect is { Reach: Reach.Silent, LateSince: { } since }
+            && time.GetElapsedTime(since) < own.Value.SilenceTimeout * (isNeeded ? NeededSiloFactor : 1);
     }
 
     /// <summary>

@@ -55,6 +55,10 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     /// <summary>Whether more silos may be alive without answering than there are on this side.</summary>
     public bool IsMinority => IsOutnumbered(peer => peer.Reach is Reach.Answers or Reach.Unknown);
 
+    /// <summary>Whether this silo and the peers that answer are more than half of the active silos.</summary>
+    public bool HasMajority =>
+        (1 + peers.Count(peer => peer is { IsActive: true, Reach: Reach.Answers })) * 2 > 1 + peers.Count(peer => peer.IsActive);
+
     /// <summary>Whether a peer has certainly exited: its port is closed, or a newer silo has its name.</summary>
     public bool HasEnded(Peer peer) => peer.Reach == Reach.Refuses || (peer.Reach != Reach.Answers && IsReplaced(peer, localName, peers));
 

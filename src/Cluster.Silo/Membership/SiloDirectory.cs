@@ -20,6 +20,23 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
         return await Task.WhenAll(members.Select(member => DescribeAsync(member, cancellationToken)));
     }
 
+    public async Task<int> LeaveAsync(string silo, CancellationToken cancellationToken)
+    {
+        var active = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToList();
+        var leaving = active.Where(member => member.Name == silo).MaxBy(member => member.SiloAddress.Generation)
+            ?? throw new ArgumentException(
+                $"No silo named '{silo}' is running. These are: "
+                    + $"{string.Join(", ", active.Select(member => member.Name).Order(StringComparer.Ordinal))}.");
+        try
+        {
+            return await figures.LeaveAsync(leaving.SiloAddress);
+        }
+        catch (Exception failure) when (failure is TimeoutException or OrleansException)
+        {
+            throw new OutcomeUnknownException($"{silo} does not answer, and may still hold replicas. Keep its disk, and try again.");
+        }
+    }
+
     private async Task<SiloInfo> DescribeAsync(ClusterMember member, CancellationToken cancellationToken)
     {
         var measured = member.Status == SiloStatus.Active ? await MeasureAsync(member, cancellationToken) : null;

@@ -3,6 +3,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Silo;
+using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
@@ -41,6 +42,8 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.TryAddSingleton<Links>();
         services.AddLifecycleParticipant<ReplicaStorage>();
         services.AddLifecycleParticipant<RegisterHandOver>();
+        services.AddSingleton<IHandOver>(provider => provider.GetRequiredService<RegisterHandOver>());
+        services.AddSingleton(_ => new SiloProcessUse(IsShared: TestClusterFolders.IsTestCluster(services)));
         services.AddSingleton<DrillCuts>();
         services.AddSingleton<ReplicaHosts>();
         services.AddSingleton<ReplicaRanks>();
@@ -53,6 +56,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<RegisterMetrics>();
         services.AddLifecycleParticipant<ConvergentReplicas>();
         services.AddSingleton<RegisterSpace>();
+        services.AddSingleton<IDiskStatus>(provider => provider.GetRequiredService<RegisterSpace>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
         services.AddLifecycleParticipant<RegisterDispatcher>();

@@ -43,6 +43,7 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<QueryRunner>();
         services.AddSingleton<StreamPlanner>();
         services.AddSingleton<CatalogStatements>();
+        services.AddSingleton<ExportSources>();
         services.AddSingleton<FileStatements>();
         services.AddSingleton<TableStatements>();
         services.AddSingleton<FileRewriter>();

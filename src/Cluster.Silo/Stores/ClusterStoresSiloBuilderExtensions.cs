@@ -1,6 +1,7 @@
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Files;
+using Cluster.Silo.Health;
 using Cluster.Silo.Stores;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,6 +32,7 @@ public static class ClusterStoresSiloBuilderExtensions
         builder.Services.AddSingleton(services => new FileStores(Read(section, services).Select(store => Create(store, services))));
         builder.Services.AddSingleton(services =>
             new FileCache(FileCache.RootOf(services), services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value.CacheBytes));
+        builder.Services.AddSingleton<IDiskStatus>(services => services.GetRequiredService<FileStores>());
         builder.Services.AddSingleton<IConfigurationValidator, Validator>();
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<SiloCalls<ISharedFolderCheck>>();

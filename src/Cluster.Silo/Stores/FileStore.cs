@@ -12,6 +12,9 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     /// <summary>S3's limit, applied to all stores.</summary>
     public const int MaxParts = 10_000;
 
+    /// <summary>HTTP's Insufficient Storage.</summary>
+    public const int FullStatus = 507;
+
     private volatile bool _isProbed;
     private volatile bool _isUsable;
 
@@ -22,6 +25,8 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public StoreSettings Settings => settings;
 
     public IStoreDriver Driver => driver;
+
+    public string FullText => $"The disk of the store {Name} is full. Enlarge it, or free space with VACUUM or DROP TABLE.";
 
     public string PathOf(string key) => $"store://{Name}/{key}";
 
@@ -178,14 +183,23 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         if (IsReadOnly)
             throw new StoreException($"The store {Name} is read-only. Write to another store, or remove {setting} on the silos.");
 
-        if (!_isProbed && !await CallAsync("", "written", () => ProbeAsync(cancellationToken), cancellationToken).ConfigureAwait(false))
+        try
+        {
+            if (!_isProbed && await CallAsync("", "written", () => ProbeAsync(cancellationToken), cancellationToken).ConfigureAwait(false))
+                _isProbed = true;
+        }
+        catch (StoreException e) when (e.IsFull)
+        {
+            // Deletions must work on a full disk, and a write fails by itself.
+            return;
+        }
+
+        if (!_isProbed)
         {
             throw new StoreException(
                 $"The store {Name} ignores conditional requests (If-None-Match or If-Match), so writers could overwrite each other. "
                 + $"Use a server that supports them, or set {setting} to true.");
         }
-
-        _isProbed = true;
     }
 
     /// <summary>Throws if an ancestor of a key is a file. SeaweedFS would turn that file into a folder, and lose its content.</summary>
@@ -217,6 +231,9 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         catch (Exception e) when (e is not StoreException && StatusOf(e) is { } status)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            if (status == FullStatus)
+                throw new StoreException($"{PathOf(key)} cannot be {action}. {FullText}", e) { IsFull = true };
+
             var isTransient = status is 0 or 408 or 429 or >= 500;
             var cause = e is OperationCanceledException
                 ? "the store did not respond in time"

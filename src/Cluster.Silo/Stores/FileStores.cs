@@ -1,7 +1,9 @@
+using Cluster.Silo.Health;
+
 namespace Cluster.Silo.Stores;
 
 /// <summary>The stores of a silo.</summary>
-internal sealed class FileStores(IEnumerable<FileStore> stores) : IDisposable
+internal sealed class FileStores(IEnumerable<FileStore> stores) : IDiskStatus, IDisposable
 {
     /// <summary>The store for tables and temporary results.</summary>
     public const string Main = "main";
@@ -31,6 +33,8 @@ internal sealed class FileStores(IEnumerable<FileStore> stores) : IDisposable
         store.CheckKey(key, isPrefix: true);
         return (store, key);
     }
+
+    public string? FindFullDisk() => All.FirstOrDefault(store => !store.IsReadOnly && store.Driver.IsFull)?.FullText;
 
     public void Dispose()
     {

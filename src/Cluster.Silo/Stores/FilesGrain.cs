@@ -120,9 +120,13 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
         }
         catch (StoreException e)
         {
-            var error = e.IsChanged ? FileStoreError.Changed
-                : e.IsTransient ? FileStoreError.Unavailable
-                : FileStoreError.Refused;
+            var error = e switch
+            {
+                { IsChanged: true } => FileStoreError.Changed,
+                { IsFull: true } => FileStoreError.Full,
+                { IsTransient: true } => FileStoreError.Unavailable,
+                _ => FileStoreError.Refused,
+            };
             throw new FileStoreException(error, e.Message);
         }
     }

@@ -4,6 +4,7 @@ using System.Text;
 using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Files;
+using Cluster.Silo.Storage.Log;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Stores;
@@ -11,6 +12,8 @@ namespace Cluster.Silo.Stores;
 /// <summary>A store in a folder. A file is written in the reserved subfolder, flushed, and then moved to its name.</summary>
 internal sealed class FolderDriver : IStoreDriver
 {
+    private const int MinFreeBytes = 256 << 10;
+
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(7);
 
     private readonly string _root;
@@ -116,8 +119,29 @@ internal sealed class FolderDriver : IStoreDriver
             [.. Directory.GetFiles(_staging, $"{Hash(key)}.*", new EnumerationOptions()).Select(file => Path.GetExtension(file)[1..])]);
 
     /// <summary>A reader ends early when its file changes. The retry then finds the new version.</summary>
-    public int? StatusOf(Exception failure) =>
-        failure is EndOfStreamException ? 0 : failure is IOException or UnauthorizedAccessException ? 400 : null;
+    public int? StatusOf(Exception failure) => failure switch
+    {
+        EndOfStreamException => 0,
+        IOException disk when LogFullException.Describes(disk) => FileStore.FullStatus,
+        IOException or UnauthorizedAccessException => 400,
+        _ => null,
+    };
+
+    public bool IsFull
+    {
+        get
+        {
+            try
+            {
+                return new DriveInfo(_root).AvailableFreeSpace < MinFreeBytes;
+            }
+            catch (Exception e) when (e is IOException or ArgumentException or UnauthorizedAccessException)
+            {
+                // The folder does not exist yet, or is a share of Windows, which is no drive.
+                return false;
+            }
+        }
+    }
 
     /// <summary>No file can have such a key, which may also be a glob.</summary>
     private static bool IsForbidden(string key) => Disk.HasWindowsRules && key.Split('/').Any(WindowsNames.IsForbidden);

@@ -59,6 +59,9 @@ internal interface IStoreDriver
     /// <summary>Returns the HTTP status of a failed request, 0 if there was no response, or null for other exceptions.</summary>
     int? StatusOf(Exception failure);
 
+    /// <summary>Whether the store is known to have almost no room. It may block.</summary>
+    bool IsFull => false;
+
     /// <summary>Returns the part of a failure's message that users see.</summary>
     string CauseOf(Exception failure) => failure.Message;
 }

@@ -6,6 +6,9 @@ internal sealed class StoreException(string message, Exception? innerException =
     /// <summary>Whether a retry may succeed. A write that fails in this way may have taken effect.</summary>
     public bool IsTransient { get; init; }
 
+    /// <summary>Whether the store's disk is full. The write had no effect, and succeeds once there is room.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>Whether the store no longer has the version of a file that was listed.</summary>
     public bool IsChanged { get; private init; }
 

@@ -35,11 +35,14 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
         var knownNames = NamesIn(state);
-        var (erased, warning) =
-            retention is null ? ([], null) : await log.EraseAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
+        var (erased, last) =
+            retention is null ? ([], -1) : await log.FindErasableAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
         var unused = folder.DataFiles.Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
         var unlisted = folder.DataFiles.Except(unused).Count(file => !knownNames.Contains(Path.GetFileName(file.Key)));
         await folder.DeleteAsync(unused, cancellationToken);
+
+        // Rewriting the log needs room, which a full disk has only now.
+        var warning = await log.EraseAsync([.. folder.LogFiles], state, erased, last, cancellationToken);
 
         // Without a checkpoint, the commits that describe deleted rows would stay until the 100th version.
         var (logFiles, expiry) = (folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state)));

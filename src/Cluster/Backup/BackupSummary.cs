@@ -54,4 +54,17 @@ public sealed class BackupSummary
     /// </summary>
     [Id(9)]
     public string Checksum { get; internal set; } = "";
+
+    /// <summary>Gets the managed tables and their condition. Empty unless the backup has tables and was read in a store.</summary>
+    [Id(10)]
+    public IReadOnlyList<BackupTable> Tables { get => field ?? []; internal set; }
+
+    /// <summary>Names each table that cannot be restored, with its cause.</summary>
+    internal static string DescribeDamage(IEnumerable<BackupTable> tables) => string.Join(
+        ' ',
+        tables.Where(table => table.Problem is not null).Select(table => $"The table {table.Name} cannot be restored. {table.Problem}"));
+
+    internal static ClusterException Damaged(IEnumerable<BackupTable> tables) => new(
+        $"{DescribeDamage(tables)} Nothing was changed. 'cluster backups check' repairs copies from a table that still exists. "
+            + "'cluster restore --skip-damaged' restores the rest.");
 }

@@ -30,6 +30,17 @@ internal interface IBackupGrain : IGrainWithGuidKey
     [Alias("RestoreFromStore"), ResponseTimeout("12:00:00")]
     Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken);
 
+    /// <summary>Like <see cref="RestoreFromStoreAsync"/>, but leaves out the tables that are damaged.</summary>
+    [Alias("RestoreIntact"), ResponseTimeout("12:00:00")]
+    Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken);
+
+    [Alias("RestoreTable"), ResponseTimeout("12:00:00")]
+    Task<bool> RestoreTableAsync(string path, string table, string newName, CancellationToken cancellationToken);
+
+    /// <summary>Describes the backups at a path. With <paramref name="checks"/>, reads and repairs their tables' copies.</summary>
+    [Alias("Inspect"), ResponseTimeout("12:00:00")]
+    Task<StoredBackup[]> InspectAsync(string? path, bool checks, CancellationToken cancellationToken);
+
     [Alias("PlanRecovery"), ResponseTimeout("00:01:00")]
     Task<RecoveryPlan> PlanRecoveryAsync(string? from);
 

@@ -17,6 +17,8 @@ internal sealed partial class FailoverFilter
     // Resolved lazily, because the runtime itself depends on the filters.
     private readonly Lazy<IGrainReferenceRuntime> _runtime = new(services.GetRequiredService<IGrainReferenceRuntime>);
 
+    private readonly RepeatBudget _repeats = new(time);
+
     /// <summary>
     /// Retries a call with overlapping attempts. A slow attempt can still win, so a call that needs longer than
     /// <see cref="ClusterClientOptions.AttemptTimeout"/> succeeds. If its silo has died, a later attempt gets the response.
@@ -28,13 +30,22 @@ internal sealed partial class FailoverFilter
         var pause = FirstPause;
         Exception? lastFailure = null;
 
-        for (var attempts = 1; ; attempts++)
+        for (var attempts = 0; ;)
         {
-            running.Add(Attempt.StartAsync(_runtime.Value, call.Context, call.Request));
-            var nextAttempt = Earlier(time.GetElapsedTime(call.Start) + TimeoutOf(attempts), call.Deadline);
+            var isStarted = running.Count == 0 || _repeats.TryTake();
+            if (isStarted)
+            {
+                if (++attempts > 1)
+                    LogRepeating(logger, call, attempts, lastFailure);
+                running.Add(Attempt.StartAsync(_runtime.Value, call.Context, call.Request));
+            }
+
+            var wait = isStarted ? TimeoutOf(attempts) : MaxDelay * (0.5 + Random.Shared.NextDouble());
+            var nextAttempt = Earlier(time.GetElapsedTime(call.Start) + wait, call.Deadline);
             while (running.Count > 0
                 && await FirstEndedAsync(running, nextAttempt - time.GetElapsedTime(call.Start)).ConfigureAwait(false) is { } ended)
             {
+                var hasOvertaken = running[0] != ended;
                 running.Remove(ended);
                 if (ended.Exception?.InnerException is TimeoutException && IsOver(call))
                 {
@@ -42,14 +53,16 @@ internal sealed partial class FailoverFilter
                     throw GiveUp(call, lastFailure);
                 }
 
-                if (!IsTransport(ended.Exception?.InnerException))
+                if (!IsLost(call, FailureOf(ended)))
                 {
+                    if (hasOvertaken)
+                        _repeats.Reward();
                     running.ForEach(OwnCalls.Forget);
                     call.Context.Response = await ended.ConfigureAwait(false);
                     return;
                 }
 
-                lastFailure = ended.Exception!.InnerException;
+                lastFailure = FailureOf(ended);
                 nextAttempt = Earlier(nextAttempt, time.GetElapsedTime(call.Start) + pause);
                 pause = Earlier(pause * 2, MaxDelay);
             }
@@ -62,8 +75,6 @@ internal sealed partial class FailoverFilter
                 running.ForEach(OwnCalls.Forget);
                 throw GiveUp(call, lastFailure);
             }
-
-            LogRepeating(logger, call, attempts + 1, lastFailure);
         }
     }
 
@@ -78,6 +89,9 @@ internal sealed partial class FailoverFilter
 
         return running.Find(static attempt => attempt.IsCompleted);
     }
+
+    private static Exception? FailureOf(Task attempt) =>
+        attempt.IsCanceled ? new TaskCanceledException(attempt) : attempt.Exception?.InnerException;
 
     private static TimeSpan Earlier(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

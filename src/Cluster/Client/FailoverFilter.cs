@@ -5,6 +5,7 @@ using Orleans.CodeGeneration;
 using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Runtime.Messaging;
+using Orleans.Serialization;
 
 namespace Cluster.Client;
 
@@ -60,7 +61,7 @@ internal sealed partial class FailoverFilter(
             OwnCalls.Forget(answer);
             throw GiveUp(call, null);
         }
-        catch (Exception failure) when (IsTransport(failure))
+        catch (Exception failure) when (IsLost(call, failure))
         {
             throw GiveUp(call, failure);
         }
@@ -85,6 +86,22 @@ internal sealed partial class FailoverFilter(
     /// <summary>Whether the failure came from the transport rather than from the grain.</summary>
     public static bool IsTransport(Exception? failure) =>
         failure is OrleansMessageRejectionException or ConnectionFailedException or GatewayTooBusyException;
+
+    /// <summary>
+    /// Whether a silo failed to deliver a call or to finish it. Orleans reports an expired message as a cancellation, and a slow placement
+    /// by an exception of Polly that cannot be serialized.
+    /// </summary>
+    public static bool IsUndelivered(Exception? failure, CancellationToken cancellationToken) => failure switch
+    {
+        OperationCanceledException => !cancellationToken.IsCancellationRequested,
+        CodecNotFoundException => failure.Message.Contains("Polly.", StringComparison.Ordinal),
+        _ => IsTransport(failure),
+    };
+
+    /// <summary>A grain of the user's may throw any exception on purpose.</summary>
+    private static bool IsLost(Call call, Exception? failure) => failure is not null && OwnCalls.Includes(call.Request)
+        ? IsUndelivered(failure, call.Request.GetCancellationToken())
+        : IsTransport(failure);
 
     /// <summary>A call from its start to its deadline, over all attempts.</summary>
     private sealed record Call(IOutgoingGrainCallContext Context, RequestBase Request, TimeSpan Deadline, int? DisconnectedMark, long Start)

@@ -26,4 +26,7 @@ public enum FileStoreError
 
     /// <summary>The store did not respond. A later attempt may succeed.</summary>
     Unavailable = 3,
+
+    /// <summary>The store's disk is full. Nothing was written, and a later attempt succeeds once there is room.</summary>
+    Full = 4,
 }

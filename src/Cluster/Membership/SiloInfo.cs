@@ -26,8 +26,8 @@ public sealed record SiloInfo(
     public string? QuorumProblem { get; init; }
 
     /// <summary>
-    /// Gets the reason why grain storage or the membership store does not respond to the silo. Null if both do, or if the silo did not
-    /// respond or runs version 0.3.0 or earlier. A database that hangs shows about two seconds after the first request.
+    /// Gets the reason why grain storage or the membership store does not respond to the silo, or names a disk that is full. Null if the
+    /// silo did not respond or runs version 0.3.0 or earlier. A database that hangs shows about two seconds after the first request.
     /// </summary>
     [Id(8)]
     public string? StorageProblem { get; init; }

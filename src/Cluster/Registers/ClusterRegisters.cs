@@ -1,3 +1,4 @@
+using Cluster.Client;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
@@ -23,6 +24,7 @@ public sealed partial class ClusterRegisters
 
     private readonly IGrainFactory _grains;
     private readonly TimeProvider _time;
+    private readonly TimeSpan _timeout;
     private readonly Lazy<RegisterClient> _client;
     private readonly Lazy<Serializer> _serializer;
 
@@ -31,13 +33,16 @@ public sealed partial class ClusterRegisters
         Func<ILocalRegisters?>? local = null,
         Links? links = null)
     {
-        (_grains, _time) = (grains, time);
+        (_grains, _time, _timeout) = (grains, time, options.Timeout);
         _client = new Lazy<RegisterClient>(
             () => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, local?.Invoke(), links));
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
 
     internal Serializer Serializer => _serializer.Value;
+
+    /// <summary>Creates a queue for work that consists of register operations.</summary>
+    internal Admission CreateAdmission(int firstLimit) => new(firstLimit, maxLimit: 16_384, _timeout, _time);
 
     /// <summary>Gets a register by name. Does not contact the cluster. A register that was never written is absent.</summary>
     /// <param name="name">The name of the register, 1 to <see cref="MaxNameLength"/> characters.</param>
@@ -150,11 +155,11 @@ public sealed partial class ClusterRegisters
         if (TypedValue.HasGrown<T>())
         {
             var reads = ops.ConvertAll(op => ReadOp(op.Name, durability, level));
-            foreach (var (read, reply) in reads.Zip(await _client.Value.ExecuteAsync(reads, cancellationToken).ConfigureAwait(false)))
+            foreach (var (read, reply) in reads.Zip(await SendAllAsync(reads, cancellationToken).ConfigureAwait(false)))
                 TypedValue.CheckUpdate<T>(Serializer, Checked(reply, read, level).Value, read.Name);
         }
 
-        var replies = await _client.Value.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false);
+        var replies = await SendAllAsync(ops, cancellationToken).ConfigureAwait(false);
         return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Written(Checked(reply, op, level))))
             .ToDictionary(StringComparer.Ordinal);
     }
@@ -190,7 +195,7 @@ public sealed partial class ClusterRegisters
         IReadOnlyCollection<string> names, ConsistencyLevel? level, RegisterDurability durability, CancellationToken cancellationToken)
     {
         var ops = names.Distinct(StringComparer.Ordinal).Select(name => ReadOp(name, durability, level)).ToList();
-        var replies = await _client.Value.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false);
+        var replies = await SendAllAsync(ops, cancellationToken).ConfigureAwait(false);
         return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Value<T>(Checked(reply, op, level), level)))
             .ToDictionary(StringComparer.Ordinal);
     }
@@ -296,7 +301,14 @@ public sealed partial class ClusterRegisters
     }
 
     internal async Task<RegisterReply> SendAsync(RegisterOp op, ConsistencyLevel? level, CancellationToken cancellationToken) =>
-        Checked(await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false), op, level);
+        Checked(await _client.Value.ExecuteAsync(op, cancellationToken, isNewWork: true).ConfigureAwait(false), op, level);
+
+    /// <summary>Runs a strong operation of a lease or of a started transaction, ahead of those that wait for their turn.</summary>
+    internal async Task<RegisterReply> SendAheadAsync(RegisterOp op, CancellationToken cancellationToken) =>
+        Checked(await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false), op, null);
+
+    private Task<RegisterReply[]> SendAllAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken) =>
+        _client.Value.ExecuteAsync(ops, cancellationToken, isNewWork: true);
 
     /// <summary>Runs an operation and returns the reply without checking it for failure.</summary>
     internal Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken) =>
@@ -348,6 +360,8 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.ClockAhead => throw new ClusterException(
                 $"The session has seen a time more than a minute ahead of the silo's clock: a clock of the cluster is wrong. "
                 + $"Nothing was written to register '{name}'."),
+            RegisterReplyKind.NoQuorum when ReferenceEquals(reply, RegisterReply.NotAdmitted) => throw new QuorumUnreachableException(
+                $"Nothing happened to register '{name}'. {Admission.Explain("register operations")}", mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum when reply.IsDenied => throw new AccessDeniedException(reply.Reason!),
             RegisterReplyKind.NoQuorum when reply.IsOverQuota => throw new RegisterQuotaException(
                 $"Nothing was written to register '{name}'. {reply.Reason}"),

@@ -92,12 +92,12 @@ public sealed class ManualLease
         string name, Predicate<byte[]?> mayChange, Func<byte[]?, byte[]?> next, CancellationToken cancellationToken)
     {
         var op = _registers.ReadOp(ClusterRegisters.Checked(name), RegisterDurability.Durable, null);
-        var found = await _registers.SendAsync(op, null, cancellationToken).ConfigureAwait(false);
+        var found = await _registers.SendAheadAsync(op, cancellationToken).ConfigureAwait(false);
         while (mayChange(found.Value))
         {
             var expected = found.Value is null ? RegisterVersion.None : found.Version;
             op = _registers.CompareOp(name, RegisterDurability.Durable, expected, next(found.Value), Duration);
-            found = await _registers.SendAsync(op, null, cancellationToken).ConfigureAwait(false);
+            found = await _registers.SendAheadAsync(op, cancellationToken).ConfigureAwait(false);
             if (found.Kind == RegisterReplyKind.Done)
                 return true;
         }

@@ -2,7 +2,8 @@ namespace Cluster.Registers;
 
 /// <summary>
 /// Thrown when a majority of a register's replicas cannot be reached in time, because silos are down or the caller is on the minority side
-/// of a partition. <see cref="MayHaveTakenEffect"/> indicates whether a write may still have happened.
+/// of a partition. Also thrown when the operation expires in the queue of an overloaded process. <see cref="MayHaveTakenEffect"/>
+/// indicates whether a write may still have happened.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Registers.QuorumUnreachableException")]
 public sealed class QuorumUnreachableException : ClusterException

@@ -107,6 +107,10 @@ public sealed class Register<T>
         RegisterVersion expectedVersion, T value, TimeSpan? timeToLive, bool mayErase, CancellationToken cancellationToken)
     {
         var bytes = _registers.Bytes(value);
+
+        // The description of a saga's record would be larger than most records, and the silos know their own type.
+        if (Name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal))
+            bytes = bytes[..TypedValue.LengthOf(bytes)];
         var replacesValue = expectedVersion != RegisterVersion.None && expectedVersion.IsStrong;
         if (replacesValue && !mayErase && MayGrow)
         {

@@ -19,10 +19,19 @@ namespace Cluster.Sagas;
 /// </summary>
 public sealed partial class ClusterSagas
 {
+    /// <summary>The first part of the key of an outbox message that starts a saga.</summary>
+    private const string StartKey = "saga";
+
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
+
     private readonly IGrainFactory _grains;
     private readonly ClusterRegisters _registers;
 
-    internal ClusterSagas(IGrainFactory grains, ClusterRegisters registers) => (_grains, _registers) = (grains, registers);
+    /// <summary>Running sagas slow down the starts, so this queue limits them too.</summary>
+    private readonly Admission _starts;
+
+    internal ClusterSagas(IGrainFactory grains, ClusterRegisters registers) =>
+        (_grains, _registers, _starts) = (grains, registers, registers.CreateAdmission(firstLimit: 32));
 
     internal Serializer Serializer => _registers.Serializer;
 
@@ -48,6 +57,9 @@ public sealed partial class ClusterSagas
     /// <exception cref="ArgumentException">
     /// No silo has this kind of saga, the ID belongs to a saga of another kind, or the state has the wrong type or is too large.
     /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo answers, or the cluster is overloaded. Nothing was started.</exception>
+    /// <exception cref="OutcomeUnknownException">The saga may have started. It is safe to start it again.</exception>
+    /// <exception cref="RegisterQuotaException">The silos' registers are over their quota. Nothing was started.</exception>
     /// <exception cref="InvalidOperationException">The current transaction is read-only, or was begun by this grain's caller.</exception>
     public Task<SagaHandle> StartAsync<TState>(string kind, string sagaId, TState state, CancellationToken cancellationToken = default)
         where TState : class
@@ -138,7 +150,7 @@ public sealed partial class ClusterSagas
         SagaNames.CheckedId(sagaId);
         var saga = _grains.GetGrain<ISagaGrain>(sagaId);
         if (TransactionScope.FindActive() is not { } scope)
-            return new SagaHandle(this, _grains, sagaId, await saga.StartAsync(start, cancellationToken).ConfigureAwait(false));
+            return new SagaHandle(this, _grains, sagaId, await StartInTurnAsync(sagaId, start, cancellationToken).ConfigureAwait(false));
 
         // A start that can never succeed must fail now, while the transaction can still abort.
         var checking = saga.CheckStartAsync(start, cancellationToken);
@@ -146,7 +158,7 @@ public sealed partial class ClusterSagas
         {
             await SagaHandle.OnUpgradedSiloAsync(checking, "start a saga in a transaction").ConfigureAwait(false);
         }
-        catch (Exception failure) when (FailoverFilter.IsTransport(failure) || failure is TimeoutException or OutcomeUnknownException)
+        catch (Exception failure) when (IsUnanswered(failure, cancellationToken) || failure is OutcomeUnknownException)
         {
             // The check has no effect, so the transaction is retried as after any lost call.
             scope.Doom(AbortCause.SessionLost);
@@ -155,10 +167,34 @@ public sealed partial class ClusterSagas
 
         var isNew = await checking.ConfigureAwait(false);
         var transaction = new ClusterTransaction(scope, cancellationToken);
-        transaction.Send(new CommittedStart(sagaId, start), $"saga/{sagaId}/{start.Request}");
+        transaction.Send(new CommittedStart(sagaId, start), $"{StartKey}/{sagaId}/{start.Request}");
         transaction.NonGrain.Observe(new StartAfterCommit(saga, start));
         return new SagaHandle(this, _grains, sagaId, isNew);
     }
+
+    private async Task<bool> StartInTurnAsync(string sagaId, SagaStart start, CancellationToken cancellationToken)
+    {
+        if (!await _starts.EnterAsync(StartTimeout, cancellationToken).ConfigureAwait(false))
+            throw new ClusterUnreachableException($"Nothing happened: the saga {sagaId} did not start. {Admission.Explain("sagas")}");
+        var admittedAt = _starts.BeginMeasuring();
+        try
+        {
+            return await _grains.GetGrain<ISagaGrain>(sagaId).StartAsync(start, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (IsUnanswered(failure, cancellationToken))
+        {
+            throw new OutcomeUnknownException($"The saga {sagaId} may have started. It is safe to start it again.", failure);
+        }
+        finally
+        {
+            _starts.EndMeasuring(admittedAt);
+            _starts.Leave();
+        }
+    }
+
+    /// <summary>Recognizes Orleans' exceptions, which reach a caller in a silo.</summary>
+    private static bool IsUnanswered(Exception failure, CancellationToken cancellationToken) =>
+        failure is TimeoutException || FailoverFilter.IsUndelivered(failure, cancellationToken);
 
     /// <summary>Gets the summary of a settled saga from its index entry, and of any other saga from its grain.</summary>
     private async Task<SagaStatus> StatusAsync(SagaEntry entry, CancellationToken cancellationToken)

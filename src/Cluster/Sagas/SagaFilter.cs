@@ -33,8 +33,10 @@ public sealed record SagaFilter
 
     internal bool Matches(SagaStatus saga) => Matches(saga.Id, saga.Kind, saga.StartedAt) && Matches(saga.State, saga.NeedsAttention);
 
+    internal bool MatchesText(string id) => string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase);
+
     internal bool Matches(string id, string kind, DateTimeOffset startedAt) =>
-        (string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase)) && (Kind is null || kind == Kind)
+        MatchesText(id) && (Kind is null || kind == Kind)
             && (From is null || startedAt >= From) && (To is null || startedAt < To);
 
     internal bool Matches(SagaState state, bool needsAttention) => (State is null || state == State) && (needsAttention || !NeedsAttention);

@@ -159,6 +159,20 @@ public sealed class SagaHandle
     public Task TerminateAsync(string reason, string? by = null, CancellationToken cancellationToken = default) =>
         OnUpgradedSiloAsync(Grain.TerminateAsync(Order(SagaAction.Terminate, null, reason, by), cancellationToken), "terminate sagas");
 
+    /// <summary>Deletes the finished saga with its state and history. Its ID can then start a new saga.</summary>
+    /// <exception cref="SagaInterventionException">The saga has not ended, or something still needs it.</exception>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
+    /// <exception cref="OutcomeUnknownException">No reply arrived. The saga may have been purged.</exception>
+    public async Task PurgeAsync(CancellationToken cancellationToken = default)
+    {
+        ThrowIfInTransaction();
+        var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        if (!status.IsFinal)
+            throw new SagaInterventionException($"The saga {Id} has not ended. Cancel or terminate it first.");
+        if (await _sagas.PurgeAsync([Id], new SagaFilter(), cancellationToken).ConfigureAwait(false) == 0)
+            throw new SagaInterventionException($"The saga {Id} has undelivered messages, or its parent has not ended. Try again later.");
+    }
+
     private Task SendSignalAsync(string name, string payload, string? baseTypes, string? by, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

@@ -6,6 +6,7 @@ using Cluster.Files;
 using Cluster.Graphs;
 using Cluster.Learning.Protocol;
 using Cluster.Locks.Protocol;
+using Cluster.Membership;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
 using Cluster.Sql;
@@ -52,11 +53,17 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IBackupGrain>(nameof(IBackupGrain.CreateInStoreAsync))] = new("back up the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.VerifyInStoreAsync))] = new("verify a backup", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RestoreFromStoreAsync))] = new("restore the cluster", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.InspectAsync))] = new("verify a backup", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.RestoreIntactAsync))] = new("restore the cluster", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.RestoreTableAsync))] = new("restore a table", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.BeginRestoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.WriteAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RestoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.PlanRecoveryAsync))] = new("recover the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RecoverAsync))] = new("recover the cluster", Operators),
+            [Of<ISiloDirectory>(nameof(ISiloDirectory.LeaveAsync))] = new("remove a silo", Operators),
+            [Of<IRegisterInspector>(nameof(IRegisterInspector.ListReservedAsync))] = new("purge sagas", Operators),
+            [Of<ISagaShardGrain>(nameof(ISagaShardGrain.PurgeAsync))] = new("purge sagas", Operators),
             [Of<IFilesGrain>(nameof(IFilesGrain.ReadAsync))] = ReadFile,
             [Of<IFilesGrain>(nameof(IFilesGrain.PutAsync))] = WriteFile,
             [Of<IFilesGrain>(nameof(IFilesGrain.BeginAsync))] = WriteFile,

@@ -154,7 +154,7 @@ public sealed class ClusterSql
             var end = await StatementCall.RunAsync((next, wait) => grain.RunAsync(next, wait, cancellationToken), order, cancellationToken)
                 .ConfigureAwait(false);
             Volatile.Write(ref _idleWriter, grain);
-            return end.Result is null ? throw Failure(end.Error, statement.Text) : (grain, end);
+            return end.Result is null ? throw Failure(end.Error, statement.Text, end.IsTransient) : (grain, end);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -201,11 +201,11 @@ public sealed class ClusterSql
         }
     }
 
-    private static SqlFailedException Failure(string? error, string query)
+    private static SqlFailedException Failure(string? error, string query, bool isTransient = false)
     {
         error ??= "The silo returned neither a result nor an error.";
         var place = MarkedPlace.Find(error, query);
-        return new SqlFailedException(error) { Line = place?.Line, Column = place?.Column };
+        return new SqlFailedException(error) { Line = place?.Line, Column = place?.Column, IsTransient = isTransient };
     }
 
     private static Task<SqlAnswer> AskAsync(

@@ -4,6 +4,7 @@ namespace Cluster.Sql;
 internal sealed class ExportedRows(ISqlStatementGrain grain, Guid attempt, SqlStatementResult result) : IAsyncDisposable
 {
     public const string Prefix = "store://main/.tmp/query-";
+    public const string FileName = "rows.parquet";
 
     public string Path { get; } = PathOf(attempt);
 
@@ -11,7 +12,9 @@ internal sealed class ExportedRows(ISqlStatementGrain grain, Guid attempt, SqlSt
 
     public IReadOnlyList<string> Warnings => result.Warnings;
 
-    public static string PathOf(Guid attempt) => $"{Prefix}{attempt:N}/rows.parquet";
+    public static string FolderOf(Guid attempt) => $"{Prefix}{attempt:N}/";
+
+    public static string PathOf(Guid attempt) => FolderOf(attempt) + FileName;
 
     // A file that cannot be deleted now is swept later, and must not fail the work that has read it.
     public async ValueTask DisposeAsync() =>

@@ -61,4 +61,8 @@ internal sealed record StatementProgress([property: Id(0)] Guid Attempt)
     /// <summary>Whether the statement takes effect once even if several attempts commit.</summary>
     [Id(4)]
     public bool IsIdempotent { get; init; }
+
+    /// <inheritdoc cref="SqlFailedException.IsTransient"/>
+    [Id(5)]
+    public bool IsTransient { get; init; }
 }

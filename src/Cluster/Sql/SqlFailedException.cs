@@ -20,4 +20,8 @@ public sealed class SqlFailedException : ClusterException
     /// </summary>
     [Id(1)]
     public int? Column { get; init; }
+
+    /// <summary>Gets whether a valid statement failed because a disk is full or a store did not respond, so a retry may succeed.</summary>
+    [Id(2)]
+    public bool IsTransient { get; init; }
 }

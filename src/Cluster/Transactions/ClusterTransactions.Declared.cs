@@ -63,9 +63,21 @@ public sealed partial class ClusterTransactions
                 nameof(transaction));
         }
         cancellationToken.ThrowIfCancellationRequested();
-        var code = Encode(transaction);
-        return await TransactionActivities.ObserveDeclaredAsync(
-            transaction.GetType().Name, () => RunDeclaredAsync<TResult>(code, chosen.Timeout, cancellationToken)).ConfigureAwait(false);
+        var (code, began) = (Encode(transaction), _runner.Now);
+        if (!await _runner.Admission.EnterAsync(chosen.Timeout, cancellationToken).ConfigureAwait(true))
+            throw NotAdmitted();
+        var admittedAt = _runner.Admission.BeginMeasuring();
+        try
+        {
+            return await TransactionActivities.ObserveDeclaredAsync(
+                transaction.GetType().Name, () => RunDeclaredAsync<TResult>(code, began, chosen.Timeout, cancellationToken))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            _runner.Admission.EndMeasuring(admittedAt);
+            _runner.Admission.Leave();
+        }
     }
 
     private byte[] Encode<TResult>(IDeclaredTransaction<TResult> transaction)
@@ -83,11 +95,11 @@ public sealed partial class ClusterTransactions
         }
     }
 
-    private async Task<TResult> RunDeclaredAsync<TResult>(byte[] code, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<TResult> RunDeclaredAsync<TResult>(
+        byte[] code, TimeSpan began, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var began = _runner.Now;
-        var wait = _runner.Declared.Begin(code);
-        await ((Task)wait.Answer).WaitAsync(timeout, _runner.Time, cancellationToken)
+        var (wait, left) = (_runner.Declared.Begin(code), began + timeout - _runner.Now);
+        await ((Task)wait.Answer).WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _runner.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (!wait.Answer.IsCompleted)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Client;
 using Cluster.Registers;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Running;
@@ -133,16 +134,30 @@ public sealed partial class ClusterTransactions
                 : await NestedRun.RunAsync(outer, () => code(new ClusterTransaction(outer, cancellationToken))).ConfigureAwait(true);
         }
 
-        var first = _runner.NextId();
-        return await TransactionActivities.ObserveAsync(
-            first.Name, isReadOnly, () => RunAttemptsAsync(first, code, options, isReadOnly, cancellationToken)).ConfigureAwait(true);
+        var deadline = _runner.Now + options.Timeout;
+        if (!await _runner.Admission.EnterAsync(options.Timeout, cancellationToken).ConfigureAwait(true))
+            throw NotAdmitted();
+        try
+        {
+            var first = _runner.NextId();
+            return await TransactionActivities.ObserveAsync(
+                first.Name, isReadOnly, () => RunAttemptsAsync(first, code, options, deadline, isReadOnly, cancellationToken))
+                .ConfigureAwait(true);
+        }
+        finally
+        {
+            _runner.Admission.Leave();
+        }
     }
 
+    private static TransactionAbortedException NotAdmitted() =>
+        new($"Nothing happened: the transaction did not start. {Admission.Explain("transactions")}", TransactionAbortCause.Deadline);
+
     private async Task<TResult> RunAttemptsAsync<TResult>(
-        TransactionId first, Func<ClusterTransaction, Task<TResult>> code, TransactionOptions options, bool isReadOnly,
+        TransactionId first, Func<ClusterTransaction, Task<TResult>> code, TransactionOptions options, TimeSpan deadline, bool isReadOnly,
         CancellationToken cancellationToken)
     {
-        var (deadline, owner) = (_runner.Now + options.Timeout, _runner.CurrentOwner());
+        var owner = _runner.CurrentOwner();
         QuorumUnreachableException? noQuorum = null;
         for (var id = first; ; id = id with { Attempt = id.Attempt + 1 })
         {
@@ -175,10 +190,15 @@ public sealed partial class ClusterTransactions
             var pause = (MinDelay + (MinDelay * 4 * Random.Shared.NextDouble())) * Math.Min(8, id.Attempt);
             if (_runner.Now + pause >= deadline)
             {
+                var hint = (noQuorum, ended.Cause, id.Attempt) switch
+                {
+                    ({ } failure, _, _) => $" An attempt found no quorum: {failure.Message} See 'cluster status'.",
+                    (_, AbortCause.SessionLost, > 20) => " If one of its grains calls DeactivateOnIdle, call that after the transaction.",
+                    _ => "",
+                };
                 throw new TransactionAbortedException(
                     $"Transaction {id.Name} was aborted: its {options.Timeout} timeout expired after {id.Attempt} attempt(s), the last of "
-                        + $"which {Describe(ended.Cause)}. Nothing took effect."
-                        + (noQuorum is null ? "" : $" An attempt found no quorum: {noQuorum.Message} See 'cluster status'."),
+                        + $"which {Describe(ended.Cause)}. Nothing took effect.{hint}",
                     Public(ended.Cause),
                     ended.Failure ?? noQuorum);
             }

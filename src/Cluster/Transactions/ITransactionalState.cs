@@ -52,6 +52,13 @@ public interface ITransactionalState<T>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     Task WriteAsync(T value);
 
+    /// <summary>
+    /// Removes the value under an exclusive lock, as if it had never been written. Once all states of a grain are cleared, its record is
+    /// deleted when the grain deactivates.
+    /// </summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    Task ClearAsync() => throw new NotSupportedException($"{GetType()} does not implement {nameof(ClearAsync)}.");
+
     /// <summary>Reads the value, computes a new one and writes it, under an exclusive lock.</summary>
     /// <param name="change">Computes the new value from the current one.</param>
     /// <returns>The new value.</returns>

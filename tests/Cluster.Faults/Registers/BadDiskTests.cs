@@ -209,6 +209,30 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         await WriteAsync(registers, Names, Old);
     }
 
+    [LongFact]
+    public async Task FullDisk_OfTheOnlySilo_IsNamedToCallers_UntilThereIsRoom()
+    {
+        const string Full = "The disk of silo silo-1 is full";
+        (_small, var reason) = SmallDisk.TryMount(FolderOf("silo-1"), megabytes: 16);
+        Assert.SkipWhen(_small is null, reason);
+        await StartAsync("silo-1");
+        var client = await _cluster.ConnectAsync();
+        await WriteAsync(client.Registers, Names, Old);
+        _small.Fill();
+
+        await Eventually.GivesAsync(
+            () => Record.ExceptionAsync(() => client.Registers.WriteManyAsync(
+                Names.ToDictionary(name => name, _ => new string('x', 16 << 10)), cancellationToken: Token)).AsTask(),
+            failure => failure is QuorumUnreachableException { MayHaveTakenEffect: false }
+                && failure.Message.Contains(Full, StringComparison.Ordinal));
+        await Eventually.GivesAsync(
+            () => client.Silos.ListAsync(cancellationToken: Token),
+            silos => silos[0].StorageProblem?.StartsWith(Full, StringComparison.Ordinal) == true);
+
+        _small.Free();
+        await WriteAsync(client.Registers, Names, New);
+    }
+
     private static void CopyFolder(string from, string to)
     {
         Directory.CreateDirectory(to);

@@ -21,6 +21,31 @@ public sealed class NodeTests
     }
 
     [LongFact]
+    public async Task Nodes_ThatArePaused_KeepTheirPlace_AndOneThatCannotHandOverEndsWithAnError()
+    {
+        await using var cluster = (await NodeCluster.ShippedAsync())
+            .With("Cluster:Silo:SilenceTimeout", "00:10:00").With("Cluster:Registers:HandOverTimeout", "00:00:01");
+        cluster.RequireServers();
+        var nodes = await Task.WhenAll(cluster.StartAsync("silo-1"), cluster.StartAsync("silo-2"), cluster.StartAsync("silo-3"));
+        await Task.WhenAll(nodes.Select(node => Eventually.GivesAsync(() => node.ProbeAsync("/settled"), status => status == 200)));
+
+        // Without the guard, Orleans evicts a silent silo after five seconds.
+        nodes[1].Signal("STOP");
+        await Task.Delay(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        nodes[1].Signal("CONT");
+        await Task.WhenAll(nodes.Select(node => Eventually.GivesAsync(() => node.ProbeAsync("/settled"), status => status == 200)));
+        var client = await cluster.ConnectAsync();
+        Assert.Equal(3, (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Count);
+
+        Array.ForEach(nodes[..2], node => node.Signal("STOP"));
+        await nodes[2].StopAsync();
+        Array.ForEach(nodes[..2], node => node.Signal("CONT"));
+
+        Assert.Equal(69, nodes[2].ExitCode);
+        Assert.Contains("Keep its disk.", nodes[2].Log, StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task Node_ThatIsNotMonitored_CollectsNoCounters()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "It reads the names of threads from /proc.");

@@ -8,7 +8,8 @@ using Orleans.Configuration;
 namespace Cluster.Tests.Backup;
 
 /// <summary>Runs in-process silos and restarts them after a restore, as a supervisor would.</summary>
-internal sealed class RestartingCluster(Dictionary<string, string?>? settings = null) : IAsyncDisposable
+internal sealed class RestartingCluster(Dictionary<string, string?>? settings = null, Action<ISiloBuilder>? configure = null)
+    : IAsyncDisposable
 {
     /// <summary>Smaller than the backups of the tests, and than one of their grain states.</summary>
     public const int MessageLimit = 256 << 10;
@@ -34,9 +35,10 @@ internal sealed class RestartingCluster(Dictionary<string, string?>? settings = 
         ["Cluster:Locks:Authority"] = "00:00:01",
     };
 
-    public static async Task<RestartingCluster> StartAsync(int silos, Dictionary<string, string?>? settings = null)
+    public static async Task<RestartingCluster> StartAsync(
+        int silos, Dictionary<string, string?>? settings = null, Action<ISiloBuilder>? configure = null)
     {
-        var cluster = new RestartingCluster(settings);
+        var cluster = new RestartingCluster(settings, configure);
         await cluster.StartAsync([.. Enumerable.Range(1, silos).Select(number => $"silo-{number}")]);
         await cluster.ConnectAsync();
         await Eventually.TrueAsync(() => cluster._silos.Values.All(silo => IsSettled(silo, Math.Min(silos, 3))), "all replicas are there");
@@ -49,7 +51,7 @@ internal sealed class RestartingCluster(Dictionary<string, string?>? settings = 
 
     public Task StartAsync(params string[] names) => Task.WhenAll(names.Select(async name =>
     {
-        var host = await Embedded.StartSiloAsync(name, Configure, Settings);
+        var host = await Embedded.StartSiloAsync(name, Configure + configure, Settings);
         lock (_silos)
             _silos.Add(name, host);
     }));

@@ -42,6 +42,15 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await AssertRefusedAsync(ExitCode.Usage, "--tables needs a path in a store", "backup", "tuesday", "--tables");
         Assert.Equal(ExitCode.Ok, (await RunAsync(() => cluster.Client, "backup", "store://main/b", "--tables")).ExitCode);
         await AssertRefusedAsync(ExitCode.Failed, "Pass --replace", "restore", "store://main/b");
+        var check = await RunAsync(() => cluster.Client, "backups", "check", "store://main");
+        Assert.Matches("^store://main/b  verified .* 2 tables", check.Output);
+        var listed = (await RunAsync(() => cluster.Client, "backups", "list", "store://main", "--json")).Document[0];
+        Assert.Equal("stock", listed.GetProperty("backup").GetProperty("tables")[1].GetProperty("name").GetString());
+        await AssertRefusedAsync(ExitCode.Failed, "Cluster:Backup:Path is not set", "backups", "list");
+        await AssertRefusedAsync(ExitCode.Failed, "It has: sales, stock", "backups", "restore", "store://main/b", "other");
+        await AssertRefusedAsync(ExitCode.Failed, "sales already exists", "backups", "restore", "store://main/b", "sales");
+        await AssertRefusedAsync(ExitCode.Failed, "no other silo stays", "leave", "silo-1");
+        Assert.Equal("Purged 0 sagas.", (await RunAsync(() => cluster.Client, "saga", "purge", "--until", "1d")).Output.Trim());
         if (OperatingSystem.IsLinux())
         {
             using var mkfifo = Process.Start("mkfifo", [$"{file}.pipe"]);

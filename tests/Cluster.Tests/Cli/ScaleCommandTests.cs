@@ -40,7 +40,7 @@ public sealed class ScaleCommandTests
     public async Task Scale_Down_WaitsUntilTheDrainedOnesAreGone()
     {
         await using var appHost = await FakeAppHost.StartAsync();
-        appHost.Resources = Three;
+        appHost.Resources = [.. Three[..2], Three[2] with { ProcessId = null }];
         appHost.OnAction = (_, _) => appHost.Resources = [.. Three[..2], Three[2] with { State = ResourceState.Stopping }];
         var running = CliRun.RunAsync(appHost.Folder, ["scale", "silo", "2"]);
         await appHost.Watched.WaitAsync(TestContext.Current.CancellationToken);
@@ -52,6 +52,18 @@ public sealed class ScaleCommandTests
         Assert.Equal(ExitCode.Ok, run.ExitCode);
         Assert.Contains("silo-3: Stopping", run.Error);
         Assert.Contains("silo-3: Exited", run.Error);
+    }
+
+    [Fact]
+    public async Task Scale_Down_WithoutAHandOver_FailsAndStopsNoSilo()
+    {
+        await using var appHost = await FakeAppHost.StartAsync();
+        appHost.Resources = Three;
+
+        var run = await CliRun.RunAsync(appHost.Folder, ["scale", "silo", "2"]);
+
+        Assert.NotEqual(ExitCode.Ok, run.ExitCode);
+        Assert.DoesNotContain("PUT /api/resources/silo/replicas", appHost.Requests);
     }
 
     [Fact]

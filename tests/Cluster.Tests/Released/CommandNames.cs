@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Schema;
 using Cluster.Cli;
 using Cluster.Cli.Json;
+using Cluster.Cli.Sagas;
 using Cluster.LocalHosting.Control;
 using Cluster.Sagas;
 using Cluster.Shared;
@@ -34,6 +35,11 @@ internal static class CommandNames
         ["env"] = typeof(SortedDictionary<string, string>),
         ["certificates"] = typeof(CertificatesDocument),
         ["backup"] = typeof(BackupDocument),
+        ["backups list"] = typeof(IReadOnlyList<StoredBackupDocument>),
+        ["backups check"] = typeof(IReadOnlyList<StoredBackupDocument>),
+        ["backups restore"] = typeof(RestoredTableDocument),
+        ["leave"] = typeof(ActionDocument),
+        ["saga purge"] = typeof(SagaPurgeDocument),
         ["restore"] = typeof(RestoreDocument),
         ["recover"] = typeof(RecoverDocument),
         ["wordcount"] = typeof(JobDocument),

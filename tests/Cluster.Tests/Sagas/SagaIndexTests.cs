@@ -8,6 +8,8 @@ namespace Cluster.Tests.Sagas;
 
 public sealed class SagaIndexTests
 {
+    private static readonly DateTimeOffset Start = TimeProvider.System.GetUtcNow();
+
     private readonly SagaIndex _index = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -107,5 +109,5 @@ public sealed class SagaIndexTests
     private static SagaEntry Entry(string id, int minute, bool isSettled) =>
         new(id, "kind", 1, isSettled ? SagaState.Completed : SagaState.Running, Time(minute), isSettled ? Time(minute) : null, isSettled);
 
-    private static DateTimeOffset Time(int minute) => DateTimeOffset.UnixEpoch.AddMinutes(minute);
+    private static DateTimeOffset Time(int minute) => Start.AddMinutes(minute);
 }

@@ -1,94 +1,142 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Cluster.Backup;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
 using static Cluster.Silo.Backup.BackupContent;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>The copies of tables' files, which all backups in a folder share. Each copy ends with the SHA-256 of its content.</summary>
+/// <summary>
+/// The copies of tables' files, which all backups in a folder share. Each copy ends with the SHA-256 of its content. An instance lists the
+/// folder once, and reads each copy at most once for its checks.
+/// </summary>
 /// <param name="store">The store of the backups.</param>
 /// <param name="backup">The key of a backup in the folder.</param>
 internal sealed class TableCopies(FileStore store, string backup)
 {
+    public const string NotSaved = "It could not be read when the backup was taken.";
+
     /// <summary>Each upload holds one part in memory.</summary>
     private const int Parallelism = 4;
 
+    /// <summary>An empty file with this suffix marks a copy that is beyond repair, so that no check passes over it.</summary>
+    private const string DamageMark = ".damaged";
+
     private readonly string _folder = backup[..(backup.LastIndexOf('/') + 1)] + "table-files/";
+    private readonly ConcurrentDictionary<string, Finding> _findings = new();
+    private ConcurrentDictionary<string, StoredFile>? _listed;
 
-    /// <summary>Copies the files that have no copy yet, and reads each new copy back.</summary>
-    public async Task AddAsync(IReadOnlyList<TableCopy> files, FileStores stores, CancellationToken cancellationToken) =>
-        await ForEachAsync((await FindAsync(files, cancellationToken)).Where(found => found.Copy is null), async (found, token) =>
-        {
-            var (from, key) = stores.Resolve($"{found.File.Location}/{found.File.Path}");
-            if (await from.FindAsync(key, token) is not { } original)
-            {
-                // A vacuum may delete the files of earlier versions meanwhile.
-                if (found.File.IsNeeded)
-                    throw StoreException.Changed(from.PathOf(key));
+    /// <summary>Chooses the copies to read. Of the others, a check sees only that they exist and have the right length.</summary>
+    public Predicate<TableCopy> Reads { get; set; } = _ => false;
 
-                return;
-            }
+    /// <summary>Where to find originals for missing and damaged copies. Null if a check must change nothing.</summary>
+    public TableCut? Originals { get; init; }
 
-            await using var content = await from.OpenAsync(original, 0, original.Length, token);
-            await using var upload = new StoreUpload(store, _folder + found.File.Name, token);
-            await upload.WriteAsync(await BackupFile.CopyAsync(content, upload, found.File.Length, token), token);
-            var copy = await upload.CommitAsync();
-            try
-            {
-                await ReadAsync(found.File, copy, Stream.Null, token);
-            }
-            catch (ClusterException)
-            {
-                await store.DeleteAsync(copy.Key, token);
-                throw;
-            }
-        }, cancellationToken);
-
-    public async Task VerifyAsync(IReadOnlyList<TableCopy> files, bool readsCopies, CancellationToken cancellationToken)
+    /// <summary>Checks the copies of a table. With <see cref="Originals"/>, it also makes the missing ones.</summary>
+    public async Task<BackupTable> CheckAsync(string name, IEnumerable<TableCopy> files, CancellationToken cancellationToken)
     {
-        var copies = await RequireAsync(files, cancellationToken);
-        if (readsCopies)
-            await ForEachAsync(copies, (found, token) => ReadAsync(found.File, found.Copy, Stream.Null, token), cancellationToken);
+        var all = files.ToList();
+        if (all.Count == 0)
+            return new(name, 0, NotSaved, null);
+
+        await ListAsync(cancellationToken);
+        await ForEachAsync(
+            all.Where(file => !_findings.ContainsKey(file.Name)),
+            async (file, token) => _findings[file.Name] = await CheckAsync(file, token),
+            cancellationToken);
+        var found = all.Select(file => (file.IsNeeded, Finding: _findings[file.Name])).ToList();
+        var problems = found.Where(file => file.IsNeeded).Select(file => file.Finding.Problem).OfType<string>().ToList();
+        var more = problems.Count > 1 ? $" {problems.Count - 1} more of its files are affected." : "";
+        var repaired = found.Count(file => file.Finding.WasRepaired);
+        return new(
+            name,
+            all.Sum(file => file.Length),
+            problems.Count > 0 ? problems[0] + more : null,
+            repaired > 0 ? $"The copies of {repaired} of its files were damaged, and were made again from the table." : null);
     }
 
-    /// <summary>Writes each file below its <see cref="TableCopy.Location"/>.</summary>
-    public async Task RestoreAsync(IReadOnlyList<TableCopy> files, FileStores stores, CancellationToken cancellationToken) =>
-        await ForEachAsync(await RequireAsync(files, cancellationToken), async (found, token) =>
-        {
-            var (to, key) = stores.Resolve($"{found.File.Location}/{found.File.Path}");
-            await using var upload = new StoreUpload(to, key, token);
-            await ReadAsync(found.File, found.Copy, upload, token);
-            await upload.CommitAsync();
-        }, cancellationToken);
-
-    public Task DeleteAsync(IEnumerable<string> names, CancellationToken cancellationToken) =>
-        ForEachAsync(names, async (name, token) => await store.DeleteAsync(_folder + name, token), cancellationToken);
-
-    private async Task<IEnumerable<(TableCopy File, StoredFile? Copy)>> FindAsync(IReadOnlyList<TableCopy> files, CancellationToken token)
+    /// <summary>Writes a table's files below a location. Returns why it cannot be restored, and then leaves no files; or null.</summary>
+    public async Task<string?> RestoreAsync(IEnumerable<TableCopy> files, DeltaLog to, CancellationToken cancellationToken)
     {
-        var listed = (files.Count == 0 ? [] : await store.ListAsync(_folder, token)).ToDictionary(copy => (copy.Key, copy.Length));
-        return files.Select(file => (file, listed.GetValueOrDefault((_folder + file.Name, file.Length + SHA256.HashSizeInBytes))));
+        await ListAsync(cancellationToken);
+        var problem = files.Any() ? null : NotSaved;
+        await ForEachAsync(files, async (file, token) =>
+        {
+            await using var upload = new StoreUpload(to.Store, to.Root + file.Path, token);
+            if (await ReadAsync(file, upload, token) is not { } damage)
+                await upload.CommitAsync();
+            else if (file.IsNeeded)
+                problem = damage;
+        }, cancellationToken);
+        if (problem is not null)
+            await ForEachAsync(files, async (file, token) => await to.Store.DeleteAsync(to.Root + file.Path, token), cancellationToken);
+
+        return problem;
     }
 
-    private async Task<List<(TableCopy File, StoredFile Copy)>> RequireAsync(IReadOnlyList<TableCopy> files, CancellationToken token) =>
-    [
-        .. (await FindAsync(files, token)).Where(found => found.File.IsNeeded || found.Copy is not null).Select(found =>
-            (found.File, found.Copy ?? throw Damaged(found.File, "is missing or cut short. Keep table-files beside the backup"))),
-    ];
-
-    private async ValueTask ReadAsync(TableCopy file, StoredFile copy, Stream to, CancellationToken cancellationToken)
+    public async Task DeleteAsync(IEnumerable<string> names, CancellationToken cancellationToken)
     {
-        await using var content = await store.OpenAsync(copy, 0, copy.Length, cancellationToken);
-        var computed = await BackupFile.CopyAsync(content, to, file.Length, cancellationToken);
-        var stored = new byte[computed.Length];
-        await content.ReadExactlyAsync(stored, cancellationToken);
-        if (!computed.SequenceEqual(stored))
-            throw Damaged(file, "does not match its checksum. Delete it, so that the next backup copies it again");
+        await ListAsync(cancellationToken);
+        await ForEachAsync(
+            names.SelectMany(name => new[] { name, name + DamageMark }).Where(_listed!.ContainsKey),
+            async (name, token) => await store.DeleteAsync(_folder + name, token),
+            cancellationToken);
     }
 
     private static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> work, CancellationToken token) =>
         Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = token }, work);
 
-    private ClusterException Damaged(TableCopy file, string problem) =>
-        new($"{store.PathOf(_folder + file.Name)}, the backup's copy of {file.Location}/{file.Path}, {problem}.");
+    private async Task ListAsync(CancellationToken cancellationToken) => _listed ??=
+        new((await store.ListAsync(_folder, cancellationToken)).Select(copy => KeyValuePair.Create(copy.Key[_folder.Length..], copy)));
+
+    private StoredFile? Find(TableCopy file) =>
+        _listed!.GetValueOrDefault(file.Name) is { } copy && copy.Length == file.Length + SHA256.HashSizeInBytes ? copy : null;
+
+    private async Task<Finding> CheckAsync(TableCopy file, CancellationToken cancellationToken)
+    {
+        var (mark, existed) = (file.Name + DamageMark, _listed!.ContainsKey(file.Name));
+        var isSuspect = Find(file) is null || _listed.ContainsKey(mark);
+        var problem = isSuspect || Reads(file) ? await ReadAsync(file, Stream.Null, cancellationToken) : null;
+        if (Originals is null)
+            return new(problem, WasRepaired: false);
+
+        var isCopied = problem is not null && await TryCopyAsync(file, cancellationToken);
+        if (isCopied)
+            problem = await ReadAsync(file, Stream.Null, cancellationToken);
+        if (problem is null && _listed.ContainsKey(mark))
+            await store.DeleteAsync(_folder + mark, cancellationToken);
+        if (problem is not null && Find(file) is not null)
+            await store.PutAsync(_folder + mark, ReadOnlyMemory<byte>.Empty, cancellationToken);
+
+        return new(problem, WasRepaired: (isCopied, existed, problem) is (true, true, null));
+    }
+
+    private async Task<bool> TryCopyAsync(TableCopy file, CancellationToken cancellationToken)
+    {
+        await using var content = await Originals!.OpenOriginalAsync(file, cancellationToken);
+        if (content is null)
+            return false;
+
+        await using var upload = new StoreUpload(store, _folder + file.Name, cancellationToken);
+        await upload.WriteAsync(await BackupFile.CopyAsync(content, upload, file.Length, cancellationToken), cancellationToken);
+        _listed![file.Name] = await upload.CommitAsync();
+        return true;
+    }
+
+    /// <summary>Returns what is wrong with a copy, or null.</summary>
+    private async Task<string?> ReadAsync(TableCopy file, Stream to, CancellationToken cancellationToken)
+    {
+        var subject = $"{store.PathOf(_folder + file.Name)}, the backup's copy of {file.Location}/{file.Path},";
+        if (Find(file) is not { } copy)
+            return $"{subject} is missing or cut short.";
+
+        await using var content = await store.OpenAsync(copy, 0, copy.Length, cancellationToken);
+        var computed = await BackupFile.CopyAsync(content, to, file.Length, cancellationToken);
+        var stored = new byte[computed.Length];
+        await content.ReadExactlyAsync(stored, cancellationToken);
+        return computed.SequenceEqual(stored) ? null : $"{subject} does not match its checksum.";
+    }
+
+    private sealed record Finding(string? Problem, bool WasRepaired);
 }

@@ -7,27 +7,17 @@ using Cluster.Silo.Stores;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Writes a result in the format <see cref="ItemFormats.Pages"/>. A page holds whole items.</summary>
-internal sealed class PagedResult(FileStores stores, string jobId, long attempt, TimeProvider time, CancellationToken cancellationToken)
+internal sealed class PagedResult(FileStores stores, string jobId, long attempt, CancellationToken cancellationToken)
     : PipelineResult(null)
 {
     private const string Root = "store://main/.tmp/rows/";
     private const int PageBytes = 2 << 20;
-    private static readonly TimeSpan Kept = TimeSpan.FromDays(1);
     private readonly RowWriter _page = new();
     private int _stored;
 
     public static string FolderOf(string jobId) => $"{Root}{jobId}/";
 
     public static string PathOf(string jobId, long attempt, int page) => $"{FolderOf(jobId)}{attempt}-{page}";
-
-    /// <summary>Deletes the pages below a folder that were written before a time.</summary>
-    public static async Task DeleteAsync(FileStores stores, string folder, DateTimeOffset before, CancellationToken cancellationToken)
-    {
-        var (store, prefix) = stores.Resolve(folder);
-        var pages = await store.ListAsync($"{prefix.TrimEnd('/')}/", cancellationToken);
-        await Parallel.ForEachAsync(
-            pages.Where(page => page.Modified < before), cancellationToken, async (page, stop) => await store.DeleteAsync(page.Key, stop));
-    }
 
     public override WrittenResult Finish()
     {
@@ -49,12 +39,6 @@ internal sealed class PagedResult(FileStores stores, string jobId, long attempt,
     {
         try
         {
-            if (_stored == 0)
-            {
-                // A program that was killed has not deleted its pages.
-                await DeleteAsync(stores, Root, time.GetUtcNow() - Kept, cancellationToken);
-            }
-
             var (store, key) = stores.Resolve(PathOf(jobId, attempt, _stored++));
             await store.PutAsync(key, TakePage(), cancellationToken);
         }

@@ -50,7 +50,7 @@ internal sealed class PipelineWriteTask(HostedJob job, HostedTask task, Pipeline
         writesTable ? new FileList(_files)
         : file is not null ? new FileResult(pipeline.Format, file, Job.Services.Blocks)
         : pipeline.Format != ItemFormats.Pages ? new RowsResult()
-        : new PagedResult(Job.Services.Stores, Job.Plan.JobId, Progress.Attempt.Number, Job.Services.Time, Stopping);
+        : new PagedResult(Job.Services.Stores, Job.Plan.JobId, Progress.Attempt.Number, Stopping);
 
     private sealed class FileList(List<TableFile> files) : PipelineResult(null)
     {

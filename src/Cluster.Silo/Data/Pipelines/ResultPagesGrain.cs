@@ -32,7 +32,8 @@ internal sealed class ResultPagesGrain(FileStores stores) : Grain, IResultPagesG
         ArgumentException.ThrowIfNullOrEmpty(jobId);
         try
         {
-            await PagedResult.DeleteAsync(stores, PagedResult.FolderOf(jobId), DateTimeOffset.MaxValue, cancellationToken);
+            var (store, folder) = stores.Resolve(PagedResult.FolderOf(jobId));
+            await TemporaryFiles.DeleteAsync(store, folder, DateTimeOffset.MaxValue, cancellationToken);
         }
         catch (StoreException e)
         {

@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -22,12 +23,15 @@ internal sealed class JobBuilds(IGrainFactory grains) : IBuildUsers
     }
 }
 
-/// <summary>Deletes unused builds, soon after the silo's start and then every hour. Every silo does so, and one is enough.</summary>
-internal sealed class BuildSweeper(BuildStore store, IEnumerable<IBuildUsers> users, TimeProvider time, ILogger<BuildSweeper> logger)
+/// <summary>Deletes unused builds and temporary files, soon after the silo's start and then every hour. One silo would be enough.</summary>
+internal sealed class BuildSweeper(
+    BuildStore store, IEnumerable<IBuildUsers> users, TimeProvider time, ILogger<BuildSweeper> logger, FileStores? stores = null)
     : BackgroundService
 {
-    public Task SweepAsync(CancellationToken cancellationToken) => store.SweepAsync(async () =>
-        [.. (await Task.WhenAll(users.Select(kind => kind.ListAssembliesAsync(cancellationToken)))).SelectMany(names => names)]);
+    public Task SweepAsync(CancellationToken cancellationToken) => Task.WhenAll(
+        store.SweepAsync(async () =>
+            [.. (await Task.WhenAll(users.Select(kind => kind.ListAssembliesAsync(cancellationToken)))).SelectMany(names => names)]),
+        stores is null ? Task.CompletedTask : TemporaryFiles.DeleteExpiredAsync(stores, time.GetUtcNow(), cancellationToken));
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -53,7 +57,7 @@ internal sealed class BuildSweeper(BuildStore store, IEnumerable<IBuildUsers> us
 
 internal static partial class UploadLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "Unused uploads could not be deleted; trying again in an hour.")]
+    [LoggerMessage(1, LogLevel.Warning, "Unused uploads or temporary files could not be deleted; trying again in an hour.")]
     public static partial void SweepFailed(this ILogger logger, Exception exception);
 
     [LoggerMessage(2, LogLevel.Information, "Silo {Silo} did not report which assemblies it lacks.")]

@@ -1,23 +1,42 @@
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>Hands this silo's replicas over to other silos during shutdown, unless all silos are stopping.</summary>
+/// <summary>The process of a test cluster belongs to the test runner, so a silo must not set its exit code.</summary>
+internal sealed record SiloProcessUse(bool IsShared);
+
+/// <summary>Hands this silo's replicas over to other silos on request, and during shutdown unless all silos are stopping.</summary>
 internal sealed class RegisterHandOver(
     ReplicaHosts hosts,
     RegisterConfigurations configurations,
     RegisterMaster master,
     IOptions<ClusterRegistersOptions> options,
+    SiloProcessUse process,
     TimeProvider time,
-    ILogger<RegisterHandOver> logger) : ILifecycleParticipant<ISiloLifecycle>
+    ILogger<RegisterHandOver> logger) : ILifecycleParticipant<ISiloLifecycle>, IHandOver
 {
+    /// <summary>EX_UNAVAILABLE from sysexits.h: the silo has stopped, but the cluster still needs its disk.</summary>
+    public const int IncompleteExitCode = 69;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // The last stage is stopped first, while the silo is still a full member.
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(RegisterHandOver), ServiceLifecycleStage.Last, _ => Task.CompletedTask, HandOverAsync);
+
+    public async Task<int> LeaveAsync()
+    {
+        if (!await IsAnySiloStayingAsync())
+            throw new ClusterException($"{hosts.Local} cannot leave, because no other silo stays to take its replicas. Add one first.");
+
+        master.IsLeaving = true;
+        master.Wake();
+        return configurations.Latest is null ? RegisterShards.Count : Held();
+    }
 
     private async Task HandOverAsync(CancellationToken cancellationToken)
     {
@@ -28,6 +47,9 @@ internal sealed class RegisterHandOver(
             if (cancellationToken.IsCancellationRequested || time.GetElapsedTime(began) >= options.Value.HandOverTimeout)
             {
                 logger.LeavesBehind(hosts.Local, held);
+                var wasAsked = !process.IsShared && options.Value.HandOverTimeout > TimeSpan.Zero;
+                if (wasAsked && Environment.ExitCode == 0)
+                    Environment.ExitCode = IncompleteExitCode;
                 return;
             }
 

@@ -15,7 +15,7 @@ internal static class TestClusterFolders
     /// <summary>The folder of the silo's cluster; null unless that is a <c>TestCluster</c> or an <c>InProcessTestCluster</c>.</summary>
     public static string? Find(IServiceCollection services, IConfiguration configuration, ClusterOptions cluster)
     {
-        if (!services.Any(service => service.ServiceType.Assembly.GetName().Name == "Orleans.TestingHost"))
+        if (!IsTestCluster(services))
             return null;
 
         // Tests may give all their clusters the same identities. Silos of one cluster also share a table object, or a first port.
@@ -23,6 +23,9 @@ internal static class TestClusterFolders
         var key = table ?? (cluster.ClusterId, cluster.ServiceId, configuration["BaseSiloPort"]);
         return Folders.GetOrAdd(key, _ => Path.Combine(Root.Value, $"{Guid.NewGuid():N}"));
     }
+
+    public static bool IsTestCluster(IServiceCollection services) =>
+        services.Any(service => service.ServiceType.Assembly.GetName().Name == "Orleans.TestingHost");
 
     private static string CreateRoot()
     {

@@ -83,6 +83,10 @@ internal interface IReplicaHost : IGrainService
     [Alias("Names"), ResponseTimeout("00:00:05")]
     Task<string[]> NamesAsync(string prefix, int limit);
 
+    /// <inheritdoc cref="IRegisterInspector.ListReservedAsync"/>
+    [Alias("ReservedNames"), ResponseTimeout("00:00:05")]
+    Task<string[]> ReservedNamesAsync(int shard, string prefix, string after);
+
     /// <summary>Returns this silo's view of the given registers.</summary>
     [Alias("Look"), ResponseTimeout("00:00:02")]
     Task<ReplicaViews> LookAsync(string[] keys);

@@ -19,6 +19,7 @@ namespace Cluster.Silo.Registers.Messages;
 /// <param name="Outdated">For each shard the last epoch in which its replica may not vote; null from earlier releases.</param>
 /// <param name="ShardsToSweep">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
 /// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0; null from 0.3.0 and earlier.</param>
+/// <param name="IsDiskFull">Whether its log has no room.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
 internal sealed record ReplicaHostStatus(
     [property: Id(0)] string Name,
@@ -34,7 +35,8 @@ internal sealed record ReplicaHostStatus(
     [property: Id(10)] string[]? Neighbours = null,
     [property: Id(11)] long[]? Outdated = null,
     [property: Id(20)] int[]? ShardsToSweep = null,
-    [property: Id(21)] long[]? Voting = null)
+    [property: Id(21)] long[]? Voting = null,
+    [property: Id(22)] bool IsDiskFull = false)
 {
     public MapIdentity? Identity => Map is null ? null : MapIdentity.Parse(Map);
 

@@ -25,6 +25,9 @@ internal sealed partial class RegisterReplica
     /// <summary>About how much memory the registers take, of all types.</summary>
     public long Bytes => _table.Bytes + Weak.Bytes;
 
+    /// <summary>The parts of <see cref="Bytes"/> that sagas and transactional states take.</summary>
+    public (long Sagas, long States) PlatformBytes => (_table.SagaBytes, _table.StateBytes);
+
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
     public long DeletedOrExpiringBytes => _table.DeletedOrExpiringBytes + Weak.DeletedOrExpiringBytes;
 

@@ -1,3 +1,4 @@
+using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Registers.Repair;
@@ -37,6 +38,12 @@ internal sealed class RegisterTable
 
     /// <summary>About how much memory the registers take.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that sagas and their index take.</summary>
+    public long SagaBytes { get; private set; }
+
+    /// <summary>The part of <see cref="Bytes"/> that transactional states take.</summary>
+    public long StateBytes { get; private set; }
 
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
     public long DeletedOrExpiringBytes { get; private set; }
@@ -145,6 +152,8 @@ internal sealed class RegisterTable
         var open = state.Open?.Result;
         var bytes = sign * SizeOf(cell.Name, current.Value.Length + (open?.Value?.Length ?? 0));
         Bytes += bytes;
+        SagaBytes += cell.Name.StartsWith(ReservedNames.AllOfSagas, StringComparison.Ordinal) ? bytes : 0;
+        StateBytes += cell.Name.StartsWith(ReservedNames.Participants, StringComparison.Ordinal) ? bytes : 0;
         DeletedOrExpiringBytes += Garbage.IsDeletedOrExpiring(open is null ? current.Value : open.Value) ? bytes : 0;
         return current.IsBlank ? null : current.Version;
     }

@@ -11,6 +11,26 @@ namespace Cluster.Silo.Registers.Watching;
 /// <summary>Reports the contents of this silo's replicas. Thread-safe.</summary>
 internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage, ConvergentReplicas convergent, TimeProvider time)
 {
+    private const int PageNames = 10_000;
+
+    public static string[] FirstPage(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal).Take(PageNames)];
+
+    /// <summary>Returns the next names of a shard's existing registers, including the platform's.</summary>
+    public string[] ReservedNamesIn(int shard, string prefix, string after)
+    {
+        var (names, now) = (new List<string>(), time.GetUtcNow());
+        if (convergent.Members(shard).Contains(hosts.Local))
+        {
+            convergent.Shard(shard).ForEach(prefix, (key, state) =>
+            {
+                if (key.AsSpan(1).SequenceCompareTo(after) > 0 && Exists(state, now))
+                    names.Add(key[1..]);
+            });
+        }
+
+        return FirstPage(names);
+    }
+
     /// <summary>Returns the first keys, in order, of this silo's existing registers whose names start with the prefix.</summary>
     public string[] Names(string prefix, int limit)
     {

@@ -40,6 +40,13 @@ internal sealed class RegisterInspector(
         }
     }
 
+    public async Task<string[]> ListReservedAsync(int shard, string prefix, string after)
+    {
+        await WaitUntilServedAsync();
+        var answers = await AskEveryShardAsync(host => host.ReservedNamesAsync(shard, prefix, after));
+        return RegisterCensus.FirstPage(answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal));
+    }
+
     public Task<PrefixReply> FollowAsync(string silo, PrefixQuestion question) => prefixes.AskAsync(silo, question);
 
     public async Task<RegisterStatus[]> DescribeAsync(string name)

@@ -1,5 +1,6 @@
 using Cluster.Registers;
 using Cluster.Sagas;
+using Cluster.Silo.Messaging;
 using Cluster.Silo.Sagas.Protocol;
 
 namespace Cluster.Silo.Sagas.Hosting;
@@ -163,8 +164,10 @@ internal sealed partial class SagaGrain
         try
         {
             await RecordInIndexAsync(record);
-            if (!_stopping.IsCancellationRequested)
-                DelayDeactivation(TimeSpan.Zero);
+            if (_stopping.IsCancellationRequested || _driver is not null)
+                return;
+            DelayDeactivation(TimeSpan.Zero);
+            this.DeactivateSoon(() => _driver is null);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

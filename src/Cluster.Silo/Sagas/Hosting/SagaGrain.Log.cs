@@ -40,4 +40,7 @@ internal static partial class SagaGrainLog
 
     [LoggerMessage(12, LogLevel.Information, "Saga {SagaId}: {Action} {Step} by {By}: {Reason}")]
     public static partial void Intervened(this ILogger logger, string sagaId, string action, string? step, string by, string reason);
+
+    [LoggerMessage(13, LogLevel.Warning, "The finished sagas of shard {Shard} could not be moved to grain storage; trying again.")]
+    public static partial void ArchiveFailed(this ILogger logger, Exception exception, int shard);
 }

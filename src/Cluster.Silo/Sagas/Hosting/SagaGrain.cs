@@ -49,6 +49,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     /// <summary>The latest record that is known to be durable.</summary>
     private SagaRecord? Known => _driver?.Durable ?? _loaded;
 
+    /// <summary>A settled saga can expire or be purged without a call to this grain.</summary>
+    private bool IsCurrent => _isLoaded && (_driver is not null || _loaded is not { IsSettled: true });
+
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _scheduler = TaskScheduler.Current;
@@ -103,6 +106,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
 
         DeactivateIfUnknown();
+        CheckQuota();
         _ = Data(services.Catalog.Latest(start.Kind), start, isChild: false);
         return true;
     }
@@ -193,16 +197,20 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     private async Task LoadAsync(CancellationToken cancellationToken)
     {
         _wasCalled = true;
-        if (_isLoaded)
+        if (IsCurrent)
             return;
         await _loading.WaitAsync(cancellationToken);
         try
         {
-            if (_isLoaded)
+            if (IsCurrent)
                 return;
             var found = await Register.ReadAsync(cancellationToken: cancellationToken);
-            (_loaded, _version) = (found.Value?.Unsealed(), found.Exists ? found.Version : RegisterVersion.None);
-            _isLoaded = true;
+            if (_loaded is { IsSettled: true } settled && settled.Incarnation == found.Value?.Incarnation)
+                return;
+
+            var whole = found.Value is { } stored ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored) : null;
+            (_loaded, _version) = (whole?.Unsealed(), found.Exists ? found.Version : RegisterVersion.None);
+            (_isLoaded, _isListed, _listing) = (true, false, null);
             if (_loaded is { IsSettled: false } record)
             {
                 TakeOver(record);
@@ -227,10 +235,21 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             throw new ArgumentException($"The saga {Id} exists and is a '{known.Kind}'. Choose another ID.", nameof(start));
     }
 
+    /// <summary>The platform's writes pass the quota, so that started work ends. New sagas must not.</summary>
+    private void CheckQuota()
+    {
+        if (services.Space.ExplainIfOverQuota() is not { } reason)
+            return;
+        DeactivateIfUnknown();
+        throw new RegisterQuotaException($"The saga {Id} was not started. {reason}");
+    }
+
     private void Accept(SagaStart start, int? version, SagaParent? parent)
     {
         var definition = version is { } number ? services.Catalog.Get(start.Kind, number) : services.Catalog.Latest(start.Kind);
         var data = Data(definition, start, isChild: parent is not null);
+        if (parent is null)
+            CheckQuota();
         Drive(definition, new SagaRecord
         {
             Kind = definition.Name,

@@ -23,7 +23,8 @@ internal sealed class SagaIndex
     public IEnumerable<SagaEntry> Unsettled => _pages.Take(Pages).SelectMany(page => page.Values);
 
     /// <summary>All entries, without duplicates. A saga that is moving between pages can be on both.</summary>
-    public IEnumerable<SagaEntry> All => _pages.Reverse().SelectMany(page => page.Values).DistinctBy(entry => entry.Id);
+    public IEnumerable<SagaEntry> All =>
+        _pages.Reverse().SelectMany(page => page.Values).Where(entry => !entry.IsPurged).DistinctBy(entry => entry.Id);
 
     /// <summary>The time since which the list of settled sagas is complete, or null if their page is not yet full.</summary>
     public DateTimeOffset? SettledSince => _pages[Settled].Count < PageEntries ? null : _pages[Settled].Values.Min(entry => entry.EndedAt);
@@ -38,6 +39,17 @@ internal sealed class SagaIndex
     /// <summary>Records a saga. Returns the changed pages in the order in which they must be written.</summary>
     /// <exception cref="ClusterException">The shard has too many unsettled sagas.</exception>
     public IReadOnlyList<int> Record(SagaEntry entry) => entry.IsSettled ? Settle(entry) : Add(entry);
+
+    /// <summary>Returns the changed pages. A blank entry keeps the saga's place, because a full page means a partial list.</summary>
+    public IReadOnlyList<int> Purge(string sagaId)
+    {
+        var changed = Enumerable.Range(0, Pages).Where(page => _pages[page].Remove(sagaId)).ToList();
+        if (!_pages[Settled].Remove(sagaId, out var entry))
+            return changed;
+        var blank = entry.Purged();
+        _pages[Settled].Add(blank.Id, blank);
+        return [Settled, .. changed];
+    }
 
     private int[] Add(SagaEntry entry)
     {

@@ -1,4 +1,5 @@
 using Cluster.Registers;
+using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 using Orleans.Serialization;
@@ -10,6 +11,7 @@ internal sealed class SagaServices(
     SagaCatalog catalog,
     OutboxRoutes outbox,
     ClusterRegisters registers,
+    RegisterSpace space,
     IGrainFactory grains,
     Serializer serializer,
     SagaTelemetry telemetry,
@@ -23,6 +25,8 @@ internal sealed class SagaServices(
     public OutboxRoutes Outbox => outbox;
 
     public ClusterRegisters Registers => registers;
+
+    public RegisterSpace Space => space;
 
     public IGrainFactory Grains => grains;
 

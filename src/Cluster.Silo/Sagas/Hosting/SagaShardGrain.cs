@@ -12,7 +12,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// </summary>
 [Reentrant]
 [GrainType("sagashard")]
-internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipService membership, ILogger<SagaGrain> logger)
+internal sealed partial class SagaShardGrain(SagaServices services, IClusterMembershipService membership, ILogger<SagaGrain> logger)
     : Grain, ISagaShardGrain, IDisposable
 {
     private const int MaxConcurrentResumes = 32;
@@ -28,7 +28,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     private readonly SagaSleepers _sleepers = new(services.Time);
     private SagaIndex? _index;
     private Task<SagaIndex>? _reading;
-    private List<(SagaEntry Entry, TaskCompletionSource Done)> _waiting = [];
+    private List<IndexChange> _waiting = [];
     private Task _checking = Task.CompletedTask;
     private bool _checkAgain;
 
@@ -45,26 +45,24 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     public async Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken)
     {
         _sleepers.Wake(entry.Id);
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting.Add((entry, done));
-        if (_waiting.Count == 1)
-            _ = WriteWaitingAsync();
-        await done.Task.WaitAsync(cancellationToken);
+        await ChangeAsync(index => index.Record(entry)).WaitAsync(cancellationToken);
+        if (!entry.IsSettled)
+            return;
+        _notes.Remove(entry.Id);
+        ArchiveLater(entry.Id);
     }
 
     public async Task<IReadOnlyList<SagaEntry>> ListAsync(int limit, CancellationToken cancellationToken)
     {
         var index = await LoadAsync(cancellationToken);
-        return [.. index.All.OrderBy(entry => entry.IsSettled).ThenByDescending(entry => entry.StartedAt).Take(limit)];
+        return [.. Remembered(index).OrderBy(entry => entry.IsSettled).ThenByDescending(entry => entry.StartedAt).Take(limit)];
     }
 
     public async Task<SagaShardList> FindAsync(SagaFilter filter, int limit, CancellationToken cancellationToken)
     {
         var index = await LoadAsync(cancellationToken);
-        var forgotten = services.Time.GetUtcNow() - services.KeepFor;
         var found = new List<SagaEntry>();
-        foreach (var entry in index.All.Where(
-            entry => filter.Matches(entry.Id, entry.Kind, entry.StartedAt) && !(entry.IsSettled && entry.EndedAt < forgotten)))
+        foreach (var entry in Remembered(index).Where(entry => filter.Matches(entry.Id, entry.Kind, entry.StartedAt)))
         {
             var (state, needsAttention) = !entry.IsSettled && _notes.TryGetValue(entry.Id, out var note) ? note : (entry.State, false);
             if (filter.Matches(state, needsAttention))
@@ -92,6 +90,21 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken) => Task.FromResult(services.Catalog.Kinds);
 
+    private IEnumerable<SagaEntry> Remembered(SagaIndex index)
+    {
+        var forgotten = services.Time.GetUtcNow() - services.KeepFor;
+        return index.All.Where(entry => !(entry.IsSettled && entry.EndedAt < forgotten));
+    }
+
+    private Task ChangeAsync(Func<SagaIndex, IReadOnlyList<int>> apply)
+    {
+        var change = new IndexChange(apply, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _waiting.Add(change);
+        if (_waiting.Count == 1)
+            _ = WriteWaitingAsync();
+        return change.Done.Task;
+    }
+
     /// <summary>Writes all pending entries as one batch. Does not throw: a failure goes to the waiting callers.</summary>
     private async Task WriteWaitingAsync()
     {
@@ -115,17 +128,17 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         }
     }
 
-    private async Task WriteAsync(List<(SagaEntry Entry, TaskCompletionSource Done)> batch)
+    private async Task WriteAsync(List<IndexChange> batch)
     {
         for (var i = 0; i < Tries; i++)
         {
             var index = await LoadAsync(_stopping.Token);
             List<int> changed = [];
-            foreach (var (entry, done) in batch.Where(item => !item.Done.Task.IsCompleted))
+            foreach (var (apply, done) in batch.Where(item => !item.Done.Task.IsCompleted))
             {
                 try
                 {
-                    changed.AddRange(index.Record(entry));
+                    changed.AddRange(apply(index));
                 }
                 catch (ClusterException full)
                 {
@@ -137,11 +150,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             // Write a saga's new page before its old one, so that the saga is always on at least one page.
             changed.Sort(static (one, other) => other.CompareTo(one));
             if (await WritePagesAsync(index, changed.Distinct()))
-            {
-                foreach (var (settled, _) in batch.Where(item => item.Entry.IsSettled))
-                    _notes.Remove(settled.Id);
                 return;
-            }
 
             _index = null;
         }
@@ -204,7 +213,9 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
                 // Reload the index, because another activation may have written it.
                 if (_writing.CurrentCount > 0)
                     _index = null;
-                var unsettled = (await LoadAsync(_stopping.Token)).Unsettled.Select(entry => entry.Id);
+                var index = await LoadAsync(_stopping.Token);
+                ArchiveAtCheck(index);
+                var unsettled = index.Unsettled.Select(entry => entry.Id);
                 var version = MembershipVersion;
                 foreach (var some in _sleepers.ToResume(unsettled, version).Chunk(MaxConcurrentResumes))
                 {
@@ -253,4 +264,8 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     private string Name(int page) =>
         page == SagaIndex.Settled ? $"{ReservedNames.SagaIndex}{Shard}/settled" : $"{ReservedNames.SagaIndex}{Shard}/{page}";
+
+    /// <param name="Apply">Changes the index, and returns the changed pages.</param>
+    /// <param name="Done">Completes when they are written.</param>
+    private sealed record IndexChange(Func<SagaIndex, IReadOnlyList<int>> Apply, TaskCompletionSource Done);
 }

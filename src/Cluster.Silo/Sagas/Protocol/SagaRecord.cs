@@ -59,6 +59,10 @@ internal sealed record SagaRecord
     [Id(15)]
     public bool HasReported { get; init; }
 
+    /// <summary>Where the whole record is, if this one has only the outcome.</summary>
+    [Id(16)]
+    public string? ArchivePage { get; init; }
+
     public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
     /// <summary>Whether the saga has ended and has no undelivered messages.</summary>
@@ -76,6 +80,21 @@ internal sealed record SagaRecord
 
     /// <summary>Whether a step needs attention. A step that has not begun matters only while the saga goes forward.</summary>
     public bool IsStuck(StepRecord step) => step.IsStuck && (State == SagaState.Running || step.State != SagaStepState.Waiting);
+
+    /// <summary>The part of a settled record that stays in its register. The step tells the users of an older silo why.</summary>
+    public SagaRecord Archived(string page) => new()
+    {
+        Kind = Kind,
+        Version = Version,
+        Incarnation = Incarnation,
+        State = State,
+        Steps = [new StepRecord { Name = "[archived]" }],
+        Data = [],
+        StartedAt = StartedAt,
+        EndedAt = EndedAt,
+        Parent = Parent,
+        ArchivePage = page,
+    };
 
     public SagaRecord With(int step, Func<StepRecord, StepRecord> change)
     {

@@ -11,10 +11,8 @@ namespace Cluster.Silo.Sql.Statements;
 /// <summary>Writes a query's result to one file: for <c>COPY ... TO</c>, and as <see cref="ExportedRows"/>.</summary>
 internal sealed class FileStatements(
     QueryRunner queries, FileStores stores, FileGuard guard, TargetGuard targets, WriteRules rules, ILocalSiloDetails silo,
-    TimeProvider time)
+    ExportSources sources)
 {
-    private static readonly TimeSpan ExportLifetime = TimeSpan.FromDays(1);
-
     public async Task<SqlStatementResult> CopyAsync(CopyRows copy, StatementAttempt attempt, CancellationToken cancellationToken)
     {
         var (rows, place) = copy.Path.Contains("://", StringComparison.Ordinal)
@@ -29,22 +27,19 @@ internal sealed class FileStatements(
         var query = StatementParser.ParseQuery(attempt.Order.Question);
         var (store, key) = stores.Resolve(ExportedRows.PathOf(attempt.Id));
         await store.CheckWritableAsync(cancellationToken).ConfigureAwait(false);
-        var exports = await store.ListAsync(stores.Resolve(ExportedRows.Prefix).Key, cancellationToken).ConfigureAwait(false);
-        foreach (var expired in exports.Where(export => time.GetUtcNow() - export.Modified > ExportLifetime))
-            await store.DeleteAsync(expired.Key, cancellationToken).ConfigureAwait(false);
-
         using var staging = new StagingFolder();
         var isRepeatable = attempt.Order.Purpose == StatementPurpose.ExportRepeatably;
         var output = new QueryOutput { Format = QueryOutput.Parquet, IsRepeatable = isRepeatable };
         var file = await StageAsync(staging, query, output, attempt, cancellationToken).ConfigureAwait(false);
+        await sources.NoteAsync(attempt.Id, query.Text, cancellationToken).ConfigureAwait(false);
         await store.PutFileAsync(key, staging.PathOf(file), cancellationToken).ConfigureAwait(false);
         return new SqlStatementResult { Rows = file.Rows };
     }
 
     public Task DeleteExportAsync(Guid attempt, CancellationToken cancellationToken)
     {
-        var (store, key) = stores.Resolve(ExportedRows.PathOf(attempt));
-        return store.DeleteAsync(key, cancellationToken);
+        var (store, folder) = stores.Resolve(ExportedRows.FolderOf(attempt));
+        return TemporaryFiles.DeleteAsync(store, folder, DateTimeOffset.MaxValue, cancellationToken);
     }
 
     private async Task<(long Rows, string Place)> CopyToStoreAsync(CopyRows copy, StatementAttempt attempt, CancellationToken stop)

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using Cluster.Formats;
 using Cluster.Silo.Files;
+using Cluster.Silo.Storage.Log;
+using Cluster.Silo.Stores;
 using Cluster.Sql;
 
 namespace Cluster.Silo.Sql.Statements;
@@ -36,7 +38,9 @@ internal sealed class StatementRunner(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new StatementProgress(attempt.Id) { Error = e.Message, IsInDoubt = attempt.IsPermitted };
+            var isTransient = e is StoreException { IsTransient: true } or StoreException { IsFull: true }
+                || (e is IOException disk && LogFullException.Describes(disk));
+            return new StatementProgress(attempt.Id) { Error = e.Message, IsInDoubt = attempt.IsPermitted, IsTransient = isTransient };
         }
     }
 

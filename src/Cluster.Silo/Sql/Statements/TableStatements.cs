@@ -14,7 +14,7 @@ namespace Cluster.Silo.Sql.Statements;
 /// <summary>Runs the statements that write or delete a table's data files. Any silo may upload them; this one commits.</summary>
 internal sealed class TableStatements(
     QueryRunner queries, QueryWorkers workers, TableCatalog catalog, TableWrites writes, TableMaintenance maintenance, FileStores stores,
-    CatalogStatements names, IOptions<ClusterSqlOptions> options)
+    CatalogStatements names, ExportSources exports, IOptions<ClusterSqlOptions> options)
 {
     public async Task<SqlStatementResult> CreateAsync(CreateTable create, StatementAttempt attempt, CancellationToken stop)
     {
@@ -49,8 +49,13 @@ internal sealed class TableStatements(
 
     public async Task<SqlStatementResult> VacuumAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
     {
-        names.CheckAccess(vacuum.Name, (await catalog.FindAsync(vacuum.Name, stop).ConfigureAwait(false))?.Location, attempt);
+        var location = (await catalog.FindAsync(vacuum.Name, stop).ConfigureAwait(false))?.Location;
+        names.CheckAccess(vacuum.Name, location, attempt);
         var (files, bytes, unlisted, warning) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        var copies = vacuum.Retention is { } retention ? await exports.EraseAsync(location!, retention, stop).ConfigureAwait(false) : 0;
+        if (copies > 0)
+            attempt.Warnings.Add($"Deleted {Count(copies, "temporary result")} with rows of the table. Work that still reads one fails.");
+
         if (warning is not null)
             attempt.Warnings.Add(warning);
 

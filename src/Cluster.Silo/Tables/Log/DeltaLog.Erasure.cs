@@ -20,11 +20,8 @@ internal sealed partial class DeltaLog
             .Select(commit => (long?)commit.Version).LastOrDefaultAsync(cancellationToken);
     }
 
-    /// <summary>
-    /// Erases the statistics of the files that were removed up to the last deletion of rows before a time. Returns their paths, and
-    /// a warning or null. A recent commit is overwritten and not deleted, because a slow writer could create its version a second time.
-    /// </summary>
-    public async Task<(HashSet<string> Paths, string? Warning)> EraseAsync(
+    /// <summary>Finds the last deletion of rows before a time, and the paths of the files that were removed up to it.</summary>
+    public async Task<(HashSet<string> Gone, long Last)> FindErasableAsync(
         IReadOnlyList<StoredFile> listed, LogState state, long removedBy, CancellationToken cancellationToken)
     {
         var (files, last, removals) = (Sort(listed).ToList(), -1L, new Dictionary<string, long>());
@@ -38,20 +35,29 @@ internal sealed partial class DeltaLog
             }
         }
 
-        var gone = removals.Where(file => file.Value <= last && !state.Files.ContainsKey(file.Key)).Select(file => file.Key).ToHashSet();
+        return ([.. removals.Where(file => file.Value <= last && !state.Files.ContainsKey(file.Key)).Select(file => file.Key)], last);
+    }
+
+    /// <summary>
+    /// Erases the statistics of the files that <see cref="FindErasableAsync"/> has found, and returns a warning or null. A recent commit is
+    /// overwritten and not deleted, because a slow writer could create its version a second time.
+    /// </summary>
+    public async Task<string?> EraseAsync(
+        IReadOnlyList<StoredFile> listed, LogState state, HashSet<string> gone, long last, CancellationToken cancellationToken)
+    {
         if (gone.Count == 0)
-            return (gone, null);
+            return null;
 
         if (Retention.KeepsLog(state))
         {
-            return (gone, $"The log's statistics can still have deleted values, because {Retention.CleanupSetting} is false. "
-                + "To erase them, remove that setting and vacuum again.");
+            return $"The log's statistics can still have deleted values, because {Retention.CleanupSetting} is false. "
+                + "To erase them, remove that setting and vacuum again.";
         }
 
         foreach (var derived in DerivedBefore(last + 1, listed))
             await store.DeleteAsync(derived.Key, cancellationToken);
 
-        string? warning = null;
+        var (files, warning) = (Sort(listed).ToList(), default(string));
         var options = new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(files.Where(file => file.Version <= last && file.Parts == 0), options, async (file, token) =>
         {
@@ -72,7 +78,7 @@ internal sealed partial class DeltaLog
                 await store.OverwriteAsync(file.File, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
         }
 
-        return (gone, warning);
+        return warning;
 
         bool IsGone(string path) => gone.Contains(Uri.UnescapeDataString(path));
     }

@@ -148,6 +148,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         Do(participant => participant.Retire(Now));
         await settled.WaitAsync(TimeSpan.FromSeconds(2), services.Runner.Time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await DeleteIfBlankAsync();
+        Do(participant => participant.SaveCleanup(Now));
     }
 
     private void Refuse(Address from, OperationRequest operation) => services.Answers.Send(from, new ParticipantAnswer
@@ -180,42 +182,6 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
 
         Do(step);
-    }
-
-    private async Task TakeOverAsync()
-    {
-        while (true)
-        {
-            var held = await ReadAsync();
-            var record = (held.Value is null ? ParticipantRecord.Empty : ParticipantRecordCodec.Decode(held.Value)).TakeOver(_owner);
-            var written = await services.Store.WriteAsync(name, held.Value is null ? RegisterVersion.None : held.Version, record);
-            if (written.Kind != RegisterReplyKind.Done)
-            {
-                // The write may still have taken effect.
-                written = await ReadAsync();
-                if (written.Value is null || ParticipantRecordCodec.DecodeStamp(written.Value) != record.Stamp)
-                    continue;
-            }
-
-            lock (_gate)
-            {
-                _version = written.Version;
-                Volatile.Write(
-                    ref _participant, new TransactionParticipant(name, record, services.Settings, Now, watch: services.WatchOf(name)));
-            }
-
-            Do(participant => participant.Tick(Now));
-            return;
-        }
-    }
-
-    private async Task<RegisterReply> ReadAsync()
-    {
-        var reply = await services.Store.ReadAsync(name);
-        return reply.Kind == RegisterReplyKind.Done
-            ? reply
-            : throw new QuorumUnreachableException(
-                $"No majority of the replicas of the record of {name} answered in time.", mayHaveTakenEffect: false);
     }
 
     private void Do(Action<TransactionParticipant> step, ParticipantRequest? request = null)
@@ -310,10 +276,13 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         var isOurs = sync.Expected == sync.Record.Stamp
             ? reply.Kind == RegisterReplyKind.Done && reply.Version == over
             : reply.Kind == RegisterReplyKind.Done;
-        RecordStamp? held = isOurs ? sync.Record.Stamp
-            : reply is { Kind: RegisterReplyKind.Done or RegisterReplyKind.Mismatch, Value: not null }
-                ? ParticipantRecordCodec.DecodeStamp(reply.Value)
-            : null;
+        RecordStamp? held = (isOurs, reply.Kind, reply.Value) switch
+        {
+            (true, _, _) => sync.Record.Stamp,
+            (_, not (RegisterReplyKind.Done or RegisterReplyKind.Mismatch), _) => null,
+            (_, _, { } record) => ParticipantRecordCodec.DecodeStamp(record),
+            _ => sync.Record.Stamp with { Epoch = long.MaxValue }, // Another activation has taken over, and deleted the record.
+        };
         var isStopped = false;
         Do(participant =>
         {

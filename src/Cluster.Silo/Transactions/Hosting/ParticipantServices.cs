@@ -26,7 +26,9 @@ internal sealed class ParticipantServices(
 
     public IGrainFactory Grains => grains;
 
-    public ParticipantStore Store => store;
+    public ParticipantStore Store { get; } = store;
+
+    public EpochFloor Floor { get; } = new(store);
 
     public PeerSender Answers => answers;
 

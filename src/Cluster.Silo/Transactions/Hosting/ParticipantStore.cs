@@ -61,6 +61,14 @@ internal sealed class ParticipantStore
         return written.Task;
     }
 
+    /// <summary>Deletes the record by compare-and-set on the version last written.</summary>
+    public Task<RegisterReply> DeleteAsync(string participant, RegisterVersion over)
+    {
+        var deleted = new TaskCompletionSource<RegisterReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _asked.Add((Op(participant, RegisterOpKind.CompareAndSet) with { Expected = over }, deleted.SetResult));
+        return deleted.Task;
+    }
+
     private static void Notify(Action<RegisterReply> ended, RegisterReply reply, ILogger logger)
     {
         try

@@ -34,6 +34,8 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
 
     public async Task WriteAsync(T value) => await ReplaceAsync(TypedValue.MayGrow<T>(_serializer) ? await LockAsync() : null, value);
 
+    public async Task ClearAsync() => await _host.OperateAsync(_name, Access.Write, null);
+
     public async Task<T> UpdateAsync(Func<T, T> change)
     {
         ArgumentNullException.ThrowIfNull(change);

@@ -25,6 +25,11 @@ internal sealed record ParticipantRecord
     /// <summary>The highest session whose commit was forgotten without the coordinator's acknowledgment.</summary>
     public SessionId ForgottenThrough { get; init; }
 
+    /// <summary>Whether the record has no value, and nothing that another party could ask about.</summary>
+    public bool IsBlank => (Prepared.IsEmpty, Committed.IsEmpty) is (true, true)
+        && ForgottenThrough == default
+        && Items.Values.All(item => item.Value is null);
+
     /// <summary>Whether an item is lent, or a prepared transaction would lend one.</summary>
     public bool HasLoans
     {
@@ -51,7 +56,9 @@ internal sealed record ParticipantRecord
 
     /// <summary>Returns the record that a new activation writes over this one to take ownership.</summary>
     /// <param name="owner">The activation's unique ID.</param>
-    public ParticipantRecord TakeOver(long owner) => this with { Stamp = new RecordStamp(Stamp.Epoch + 1, owner, 0) };
+    /// <param name="floor">The new epoch is above this one, too.</param>
+    public ParticipantRecord TakeOver(long owner, long floor = 0) =>
+        this with { Stamp = new RecordStamp(Math.Max(Stamp.Epoch, floor) + 1, owner, 0) };
 
     public ParticipantRecord Prepare(PreparedTransaction prepared) => this with { Prepared = Prepared.With(prepared.Session, prepared) };
 

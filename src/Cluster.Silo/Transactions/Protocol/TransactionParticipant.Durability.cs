@@ -67,6 +67,13 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
+    /// <summary>Writes which commits are forgotten. The next activation would take them for unacknowledged, and never close.</summary>
+    public void SaveCleanup(TimeSpan now)
+    {
+        if (!ReferenceEquals(_record, _durable))
+            Refresh(now);
+    }
+
     /// <summary>
     /// Defers a reply until a sync that starts after this call proves that the state is durable and no other activation has taken over.
     /// </summary>

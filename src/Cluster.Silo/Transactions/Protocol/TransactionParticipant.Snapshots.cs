@@ -19,14 +19,17 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        Reply(from, new SnapshotReply(request.Transaction, _name, request.Number, request.Item, item.Value, item.Version));
+        Reply(from, new SnapshotReply(request.Transaction, _name, request.Number, request.Item, item.Value, VersionOf(request.Item)));
     }
+
+    /// <summary>An absent item has the activation's version, because it may have been written, cleared and deleted since a read.</summary>
+    private SessionId VersionOf(string item) => _record.Items.TryGetValue(item, out var known) ? known.Version : new(Epoch, 0);
 
     private void Check(object from, CheckRequest request)
     {
         foreach (var (item, version) in request.Versions)
         {
-            if (_record.Items.GetValueOrDefault(item).Version != version
+            if (VersionOf(item) != version
                 || (_rules.ChecksPromises && (_promised.ContainsKey(item) || _locks.IsHeldExclusively(item))))
             {
                 Reply(from, new VoteReply(request.Transaction, _name, null, Vote.No));

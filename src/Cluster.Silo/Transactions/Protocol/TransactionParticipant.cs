@@ -189,6 +189,15 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
+    /// <summary>Stops the participant if its record is blank and durable, so that the host can delete the record.</summary>
+    public bool TryClose()
+    {
+        var isIdle = IsSettled && _sessions.IsEmpty;
+        if (IsStopped || !isIdle || !_record.IsBlank)
+            return false;
+        return IsStopped = true;
+    }
+
     public override string ToString() =>
         $"{_name} at {_record.Stamp}: {_sessions.Count} active, prepared "
         + $"[{string.Join(", ", _record.Prepared.Values.Select(p => p.Transaction))}], {_record.Committed.Count} remembered";

@@ -24,7 +24,7 @@ internal sealed class LeaseCalls(IGrainFactory grains, TimeProvider time)
     {
         var shard = grains.GetGrain<ILockShardGrain>(LockShards.Of(call.Name)).AsReference<ILockLeaseGrain>();
         var began = time.GetTimestamp();
-        var cause = "It cannot reach its storage, which needs a quorum of the silos.";
+        var cause = "It cannot reach its storage, which needs a quorum of the silos with room on their disks. See 'cluster status'.";
         do
         {
             try

@@ -1,3 +1,4 @@
+using Cluster.Client;
 using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers.Calling;
@@ -5,13 +6,15 @@ namespace Cluster.Registers.Calling;
 /// <summary>An operation in flight, as tracked by the client or silo that sent it.</summary>
 /// <param name="op">The operation.</param>
 /// <param name="deadline">When the operation times out, on the sender's clock.</param>
-internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
+internal class RegisterCall(RegisterOp op, TimeSpan deadline)
 {
     private const int MaxPolls = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
     private readonly TaskCompletionSource<RegisterReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Admission? _admission;
+    private long _admittedAt;
     private int _timesNotKnown;
 
     public RegisterOp Op { get; private set; } = op;
@@ -53,7 +56,20 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
     /// <summary>Reduces the operation's timeout to its remaining time, for a retry.</summary>
     public void Shorten(TimeSpan timeout) => Op = Op with { Timeout = timeout };
 
-    public void End(RegisterReply reply) => _reply.TrySetResult(reply);
+    public void End(RegisterReply reply)
+    {
+        if (!_reply.TrySetResult(reply) || _admission is null)
+            return;
+        _admission.EndMeasuring(_admittedAt);
+        _admission.Leave();
+    }
+
+    /// <summary>Records that the operation has a turn, which it returns when it ends.</summary>
+    public RegisterCall Admitted(Admission admission)
+    {
+        (_admission, _admittedAt) = (admission, admission.BeginMeasuring());
+        return this;
+    }
 
     /// <summary>Fails the call for lack of a response. A read had no effect; any other outcome is unknown.</summary>
     public void EndUnanswered() => End((Op.IsRead, UnavailableReason) switch

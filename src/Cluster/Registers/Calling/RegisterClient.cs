@@ -1,3 +1,4 @@
+using Cluster.Client;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
 
@@ -10,6 +11,10 @@ namespace Cluster.Registers.Calling;
 internal sealed class RegisterClient
 {
     private const int RouteCount = 8;
+    private const int FirstLimit = 512;
+
+    /// <summary>More operations in flight gain nothing, and outlive the silos' garbage collections.</summary>
+    private const int MaxLimit = 2048;
 
     private readonly Guid _id = Guid.NewGuid();
     private readonly GatewayRoute[] _routes;
@@ -18,6 +23,7 @@ internal sealed class RegisterClient
     private readonly TimeProvider _time;
     private readonly UnresponsiveSilos _silent;
     private readonly ILocalRegisters? _local;
+    private readonly Admission _admission;
     private readonly long _began;
     private long _ops;
 
@@ -30,7 +36,7 @@ internal sealed class RegisterClient
         Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, ILocalRegisters? local,
         Links? links = null)
     {
-        _local = local;
+        (_local, _admission) = (local, new Admission(FirstLimit, MaxLimit, options.Timeout, time));
         (_time, _silent, Timeout, _began) = (time, new UnresponsiveSilos(time), options.Timeout, time.GetTimestamp());
         _routes = [.. Enumerable.Range(0, RouteCount).Select(index => new GatewayRoute(this, index, gateways(index), links))];
 
@@ -45,34 +51,54 @@ internal sealed class RegisterClient
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
     /// <summary>Runs an operation. The reply is never <see cref="RegisterReplyKind.Pending"/>.</summary>
-    public Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken)
+    /// <param name="op">The operation.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="isNewWork">Whether the operation waits for its turn. Leases and the steps of started work go ahead.</param>
+    public Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken, bool isNewWork = false)
     {
         cancellationToken.ThrowIfCancellationRequested();
         return RegisterTelemetry.IsObserved
-            ? RegisterTelemetry.ObserveAsync(op, () => SendAsync(op, cancellationToken))
-            : SendAsync(op, cancellationToken);
+            ? RegisterTelemetry.ObserveAsync(op, () => SendAsync(op, isNewWork, cancellationToken))
+            : SendAsync(op, isNewWork, cancellationToken);
     }
 
-    private Task<RegisterReply> SendAsync(RegisterOp op, CancellationToken cancellationToken)
+    /// <summary>Runs several operations, batched by silo.</summary>
+    public async Task<RegisterReply[]> ExecuteAsync(
+        IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken, bool isNewWork = false)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var calls = ops.Select(op => TryAdmit(op, isNewWork)).ToList();
+        foreach (var index in calls.OfType<RegisterCall>().GroupBy(call => RouteTo(call.Op.Shard)))
+            index.Key.Sender.Send([.. index]);
+        var replies = calls.Zip(ops, (call, op) => call?.Reply ?? SendInTurnAsync(op, cancellationToken));
+        if (RegisterTelemetry.IsObserved)
+            replies = replies.Zip(ops, (reply, op) => RegisterTelemetry.ObserveAsync(op, () => reply));
+        return await Task.WhenAll(replies).WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<RegisterReply> SendAsync(RegisterOp op, bool isNewWork, CancellationToken cancellationToken)
     {
         if (_local?.TryExecute(op) is { } reply)
             return reply.IsCompleted ? reply : reply.WaitAsync(cancellationToken);
-        var call = new RegisterCall(op, Now + op.Timeout);
+        if (TryAdmit(op, isNewWork) is not { } call)
+            return SendInTurnAsync(op, cancellationToken);
         RouteTo(op.Shard).Sender.Send(call);
         return call.Reply.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Runs several operations, batched by silo.</summary>
-    public async Task<RegisterReply[]> ExecuteAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken)
+    /// <summary>Returns null if the operation must wait. The platform's own registers belong to work that has started.</summary>
+    private RegisterCall? TryAdmit(RegisterOp op, bool isNewWork)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        var calls = ops.Select(op => new RegisterCall(op, Now + op.Timeout)).ToList();
-        foreach (var index in calls.GroupBy(call => RouteTo(call.Op.Shard)))
-            index.Key.Sender.Send([.. index]);
-        var replies = RegisterTelemetry.IsObserved
-            ? calls.Select(call => RegisterTelemetry.ObserveAsync(call.Op, () => call.Reply))
-            : calls.Select(call => call.Reply);
-        return await Task.WhenAll(replies).WaitAsync(cancellationToken).ConfigureAwait(false);
+        if (!isNewWork || ReservedNames.Has(op.Name))
+            return new RegisterCall(op, Now + op.Timeout);
+        return _admission.TryEnter() ? new RegisterCall(op, Now + op.Timeout).Admitted(_admission) : null;
+    }
+
+    private Task<RegisterReply> SendInTurnAsync(RegisterOp op, CancellationToken cancellationToken)
+    {
+        var call = new WaitingCall(this, op, cancellationToken);
+        _admission.Enqueue(call, op.Timeout);
+        return call.Reply.WaitAsync(cancellationToken);
     }
 
     public RegisterOpId NextId() => new(_id, Interlocked.Increment(ref _ops));
@@ -167,6 +193,21 @@ internal sealed class RegisterClient
         {
             next.Sender.Collect([call]);
         }
+    }
+
+    private sealed class WaitingCall(RegisterClient client, RegisterOp op, CancellationToken cancellationToken)
+        : RegisterCall(op, client.Now + op.Timeout), IWaitingCall
+    {
+        public bool TryStart()
+        {
+            if (cancellationToken.IsCancellationRequested)
+                return false;
+            Shorten(Deadline - client.Now);
+            client.RouteTo(Op.Shard).Sender.Send(Admitted(client._admission));
+            return true;
+        }
+
+        public void Expire() => End(RegisterReply.NotAdmitted);
     }
 
     private sealed class GatewayRoute : IRegisterRoute

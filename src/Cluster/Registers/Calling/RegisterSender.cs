@@ -21,7 +21,6 @@ internal sealed class RegisterSender
     private readonly IRegisterRoute _route;
     private readonly Outbox<RegisterCall> _outbox;
     private bool _collecting;
-    private volatile bool _isSilent;
 
     public RegisterSender(IRegisterRoute route)
     {
@@ -60,16 +59,15 @@ internal sealed class RegisterSender
 
     private async Task SendAsync(RegisterCall[] batch)
     {
-        if (_isSilent && (batch = EndOverdue(batch)).Length == 0)
+        if (LeftOf(batch) <= TimeSpan.Zero && (batch = EndOverdue(batch)).Length == 0)
             return;
         var ops = Array.ConvertAll(batch, call => call.Op);
         var reply = await _route.ExecuteAsync(ops, LeftOf(batch)).ConfigureAwait(false);
-        _isSilent = false;
         _route.OnResponse(ops, reply);
         Collect(End(batch, reply.Replies));
     }
 
-    /// <summary>Fails, without effect, operations that timed out in the queue for an unresponsive silo. Returns the rest.</summary>
+    /// <summary>Fails, without effect, operations that timed out before they could be sent. Returns the rest.</summary>
     private RegisterCall[] EndOverdue(RegisterCall[] batch)
     {
         var overdue = batch.ToLookup(call => call.Deadline <= _route.Now);
@@ -80,7 +78,6 @@ internal sealed class RegisterSender
 
     private void Lost(RegisterCall[] calls, Exception failure)
     {
-        _isSilent = true;
         foreach (var call in calls)
             _route.OnNoResponse(call, failure);
     }

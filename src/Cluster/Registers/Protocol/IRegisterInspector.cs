@@ -8,6 +8,10 @@ internal interface IRegisterInspector : IGrainWithIntegerKey
     [Alias("List"), Idempotent, ResponseTimeout("00:00:10")]
     Task<RegisterStatus[]> ListAsync(string prefix, int limit);
 
+    /// <summary>Lists the next names of a shard's reserved registers, in ordinal order. It may list deleted ones.</summary>
+    [Alias("ListReserved"), Idempotent, ResponseTimeout("00:00:10")]
+    Task<string[]> ListReservedAsync(int shard, string prefix, string after);
+
     /// <summary>Returns the registers with this name, one for each type that any replica holds.</summary>
     [Alias("Describe"), Idempotent, ResponseTimeout("00:00:10")]
     Task<RegisterStatus[]> DescribeAsync(string name);

@@ -42,5 +42,8 @@ internal sealed record RegisterReply(
 
     public static RegisterReply NoQuorum { get; } = new(RegisterReplyKind.NoQuorum);
 
+    /// <summary>The operation expired in the client's queue. Never sent; compare it by reference.</summary>
+    public static RegisterReply NotAdmitted { get; } = new(RegisterReplyKind.NoQuorum);
+
     public DateTimeOffset? Expiry => ExpiresAt is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at) : null;
 }

@@ -12,6 +12,9 @@ internal static class ReservedNames
     /// <summary>Registers that list sagas.</summary>
     public const string SagaIndex = "cluster/saga-index/";
 
+    /// <summary>What <see cref="Sagas"/> and <see cref="SagaIndex"/> begin with.</summary>
+    public const string AllOfSagas = "cluster/saga";
+
     /// <summary>Registers with the records of lock shards; the shard's number follows.</summary>
     public const string Locks = "cluster/lock-shards/";
 

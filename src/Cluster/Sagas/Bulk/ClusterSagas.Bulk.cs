@@ -70,13 +70,18 @@ public sealed partial class ClusterSagas
         return new() { Changed = [.. ids.Except(refused.Keys).Except(unknown.Keys)], Refused = refused, Unknown = unknown };
     }
 
-    private async Task<List<string>> FindUnfinishedAsync(SagaFilter filter, CancellationToken cancellationToken)
+    private static void CheckSelects(SagaFilter filter)
     {
         ArgumentNullException.ThrowIfNull(filter);
 
         // An unset variable in a script must not select every saga.
         if (filter == new SagaFilter() || filter.Text is "")
             throw new ArgumentException("The filter or its search text is empty. Select sagas by ID, kind, state or start time.");
+    }
+
+    private async Task<List<string>> FindUnfinishedAsync(SagaFilter filter, CancellationToken cancellationToken)
+    {
+        CheckSelects(filter);
 
         // A shard knows states only from reports, which a restart loses. So each unfinished saga is asked for its own.
         var stored = filter with { State = null, NeedsAttention = false };

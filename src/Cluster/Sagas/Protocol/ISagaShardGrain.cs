@@ -26,6 +26,10 @@ internal interface ISagaShardGrain : IGrainWithIntegerKey
     [Alias("Check"), Idempotent, ResponseTimeout("00:00:05")]
     Task CheckAsync(CancellationToken cancellationToken);
 
+    /// <summary>Deletes those of the given sagas that have settled and match the filter. Returns their number.</summary>
+    [Alias("Purge"), ResponseTimeout("00:02:00")]
+    Task<int> PurgeAsync(string[] sagaIds, SagaFilter filter, CancellationToken cancellationToken);
+
     /// <summary>The kinds of sagas that the silo of this grain can run.</summary>
     [Alias("Kinds"), Idempotent]
     Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken);
@@ -43,6 +47,11 @@ internal sealed record SagaEntry(
     [property: Id(6)] bool IsSettled)
 {
     public SagaStatus Status => new(Id, Kind, Version, State, null, null, StartedAt, EndedAt, null, [], 0, [], null);
+
+    public bool IsPurged => Id[0] == '/';
+
+    /// <summary>An entry that only holds the place of this one. No saga can have its ID.</summary>
+    public SagaEntry Purged() => this with { Id = $"/{Guid.NewGuid():N}" };
 }
 
 /// <summary>The search results of one shard.</summary>

@@ -76,7 +76,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
                 return registers.Value<T>(known, null);
         }
 
-        var reply = await registers.SendAsync(registers.ReadOp(register, RegisterDurability.Durable, null), null, cancellationToken)
+        var reply = await registers.SendAheadAsync(registers.ReadOp(register, RegisterDurability.Durable, null), cancellationToken)
             .ConfigureAwait(false);
         lock (_gate)
         {

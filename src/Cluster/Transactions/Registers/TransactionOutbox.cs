@@ -36,6 +36,14 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         _messages.Add(new OutgoingMessage(key, content));
     }
 
+    /// <summary>Lists the keys of the committed messages that may still be delivered.</summary>
+    public static async Task<IEnumerable<string>> ListKeysAsync(ClusterRegisters registers, CancellationToken cancellationToken)
+    {
+        string[] names = [.. Enumerable.Range(0, Outboxes).Select(outbox => $"{DecisionRegisters.OutboxPrefix}{outbox}")];
+        var outboxes = await registers.ReadReservedAsync<OutgoingMessage[]>(names, cancellationToken).ConfigureAwait(false);
+        return outboxes.Values.SelectMany(outbox => outbox.Value ?? []).Select(message => message.Key);
+    }
+
     /// <summary>Appends the messages to an outbox that has room, within the transaction.</summary>
     /// <returns>Null on success, or the exception to report if too many messages await delivery.</returns>
     public async Task<Exception?> EnterAsync(RegisterParticipant work, CancellationToken cancellationToken)

@@ -40,11 +40,10 @@ internal sealed class AttemptRun<TResult>(
 
         // If a call threw after writing, treat the code as failed even though it caught the exception. Nothing is committed, and the
         // failure is meaningful only if the reads are still valid.
-        failure = attempt.Commit(await attempt.PrepareNonGrainAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
-
-        var isCommitted = false;
+        var (isCommitted, committing) = (false, runner.Admission.BeginMeasuring());
         try
         {
+            failure = attempt.Commit(await attempt.PrepareNonGrainAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
             var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : default).ConfigureAwait(true);
             isCommitted = failure is null && outcome.Outcome == TransactionOutcome.Committed;
             if (failure is null && outcome.Cause == AbortCause.Requested)
@@ -53,6 +52,7 @@ internal sealed class AttemptRun<TResult>(
         }
         finally
         {
+            runner.Admission.EndMeasuring(committing);
             await EndAsync(attempt, isCommitted).ConfigureAwait(true);
         }
     }

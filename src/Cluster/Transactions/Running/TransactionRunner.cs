@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Client;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
@@ -37,6 +38,7 @@ internal sealed class TransactionRunner : IDisposable
         _lockSession = lockSession;
         (_time, _began, Logger) = (time, time.GetTimestamp(), logger);
         (Registers, Identity) = (registers, new ClusterIdentity(registers));
+        Admission = registers.CreateAdmission(firstLimit: 256);
         Decisions = new TransactionDecisions(registers);
         Watch = new CoordinatorWatch(grains, journal, time, logger);
         Messenger = new ParticipantMessenger(grains, local, links, logger) { OnReply = Receive, IsRunning = IsRunning };
@@ -47,6 +49,9 @@ internal sealed class TransactionRunner : IDisposable
     }
 
     public ParticipantMessenger Messenger { get; }
+
+    /// <summary>Queues new transactions. It times only their commits, because the rest is the user's code.</summary>
+    public Admission Admission { get; }
 
     public DeclaredCaller Declared { get; }
 

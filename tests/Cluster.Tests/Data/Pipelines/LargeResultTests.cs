@@ -1,4 +1,7 @@
 using Cluster.Data;
+using Cluster.Silo.Data.Uploads;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Data;
 
@@ -29,6 +32,8 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
 
         Assert.Contains("ToAsyncEnumerable", error.Message, StringComparison.Ordinal);
         Assert.Equal(Enumerable.Range(0, Items).Reverse().Select(Noise), await texts.ToAsyncEnumerable(Token).ToListAsync(Token));
+        Assert.Equal([abandoned], Pages);
+        await cluster.Silos.Silos[0].ServiceProvider.GetServices<IHostedService>().OfType<BuildSweeper>().Single().SweepAsync(Token);
         Assert.Empty(Pages);
     }
 

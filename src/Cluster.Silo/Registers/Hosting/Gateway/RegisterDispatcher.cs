@@ -323,9 +323,12 @@ internal sealed partial class RegisterDispatcher(
     /// <summary>Adds the reason for the missing quorum, if this silo knows it.</summary>
     private RegisterReply Explain(RegisterReply reply) =>
         reply is { Kind: RegisterReplyKind.NoQuorum or RegisterReplyKind.NoQuorumUnknown or RegisterReplyKind.Pending, Reason: null }
-            && configurations.Problem is { } problem
-            ? reply with { Reason = problem.Reason }
+            && FindReason() is { } reason
+            ? reply with { Reason = reason }
             : reply;
+
+    /// <summary>Another silo's full disk does not explain a delay while the rest have a quorum.</summary>
+    private string? FindReason() => configurations.Problem?.Reason ?? space.StalledByFullDisks.Values.FirstOrDefault();
 
 #pragma warning disable RS0030 // The task has completed.
     private static RegisterReply Completed(Task<RegisterReply> reply) => reply.Result;

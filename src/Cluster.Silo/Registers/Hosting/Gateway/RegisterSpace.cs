@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Health;
 using Cluster.Silo.Registers.Protocol;
 using Microsoft.Extensions.Options;
 
@@ -8,7 +9,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>
 /// Tracks the memory of this silo's registers, rejects writes over the quota, and finds shards that are worth a sweep. Thread-safe.
 /// </summary>
-internal sealed class RegisterSpace
+internal sealed class RegisterSpace : IDiskStatus
 {
     /// <summary>The rest is for the garbage collector, transfers, snapshots, and whatever else the silo runs.</summary>
     private const double DefaultShare = 0.4;
@@ -41,6 +42,9 @@ internal sealed class RegisterSpace
 
     public long Quota { get; }
 
+    /// <summary>The shards that lack a quorum because disks are full, with the explanation. Set from the count of all votes.</summary>
+    public IReadOnlyDictionary<int, string> StalledByFullDisks { get; set; } = new Dictionary<int, string>();
+
     /// <summary>The estimated memory use of the registers. The value is cached briefly.</summary>
     public long Bytes
     {
@@ -57,15 +61,19 @@ internal sealed class RegisterSpace
     {
         // A strong write can succeed without this replica. A weaker write is replicated only after it is in this silo's log.
         if (op.IsWeak && !op.IsRead && !_storage.Replicas.HasRoom(op.Shard))
-            return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: $"The disk of silo {_silo} is full. Free some space on it.");
+            return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: FullText(_silo));
+        if (op is { IsWeak: false, IsRead: false } && StalledByFullDisks.TryGetValue(op.Shard, out var stalled))
+            return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: stalled);
         if (op.IsRead || Bytes < Quota || ReservedNames.Has(op.Name) || !Grows(op))
             return null;
-        var reason = string.Create(
-            CultureInfo.InvariantCulture,
-            $"The registers of silo {_silo} take {Bytes / 1048576.0:N0} MiB, and its quota is {Quota / 1048576.0:N0} MiB.");
-        var remedy = $"Delete registers, or raise {ClusterRegistersOptions.SectionName}:{nameof(ClusterRegistersOptions.QuotaBytes)}.";
-        return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: $"{reason} {remedy}", IsOverQuota: true);
+        return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: ExplainQuota(), IsOverQuota: true);
     }
+
+    public static string FullText(string silo) => $"The disk of silo {silo} is full. Free some space on it.";
+
+    public string? FindFullDisk() => _storage is { IsOpen: true, Replicas.IsFull: true } ? FullText(_silo) : null;
+
+    public string? ExplainIfOverQuota() => Bytes < Quota ? null : ExplainQuota();
 
     /// <summary>The shards in which enough is deleted or expired for a sweep.</summary>
     public int[] FindShardsToSweep()
@@ -92,6 +100,25 @@ internal sealed class RegisterSpace
         }
 
         return [.. untidy];
+    }
+
+    private static string Size(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:#,0.#} MiB");
+
+    /// <summary>Names what takes at least a twentieth of the space, the largest first.</summary>
+    private string ExplainQuota()
+    {
+        var shards = Enumerable.Range(0, RegisterShards.Durable).Select(shard => _storage.Replicas.Shard(shard).Replica.PlatformBytes);
+        var (sagas, states) = (shards.Sum(shard => shard.Sagas), shards.Sum(shard => shard.States));
+        (long Bytes, string Name, string Remedy)[] parts =
+        [
+            (sagas, "Sagas", "run 'cluster saga purge', and lower Cluster:Sagas:KeepFor"),
+            (states, "Transactional states", "call ClearAsync on those that are no longer needed"),
+            (Bytes - sagas - states, "Your registers", "delete some, or give them a time to live"),
+        ];
+        var large = parts.Where(part => part.Bytes >= Bytes / 20).OrderByDescending(part => part.Bytes);
+        return $"The registers of silo {_silo} take {Size(Bytes)}, and its quota is {Size(Quota)}. "
+            + string.Concat(large.Select(part => $"{part.Name} take {Size(part.Bytes)}: {part.Remedy}. "))
+            + $"Or raise {ClusterRegistersOptions.SectionName}:{nameof(ClusterRegistersOptions.QuotaBytes)}.";
     }
 
     /// <summary>Whether an operation needs more memory than the register has on this silo.</summary>

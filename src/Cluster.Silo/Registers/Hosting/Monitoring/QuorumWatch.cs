@@ -12,7 +12,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed partial class QuorumWatch(
     ReplicaHosts hosts, RegisterConfigurations configurations, ReplicaServices replicas, BackgroundClock clock, TimeProvider time,
-    IFatalErrorHandler fatal, ILogger<QuorumWatch> logger) : SiloLoop(fatal), IQuorumStatus
+    RegisterSpace space, IFatalErrorHandler fatal, ILogger<QuorumWatch> logger) : SiloLoop(fatal), IQuorumStatus
 {
     private static readonly TimeSpan AlertInterval = BackgroundClock.QuietAfter / 2;
 
@@ -39,6 +39,9 @@ internal sealed partial class QuorumWatch(
             AlertIfUnsettled(votes);
             lostAt = Enumerable.Range(0, RegisterShards.Count).Where(shard => votes?.HasQuorum(shard) != true)
                 .ToDictionary(shard => shard, shard => lostAt.GetValueOrDefault(shard, now));
+            space.StalledByFullDisks = lostAt.Keys.Where(shard => !RegisterShards.IsInMemory(shard) && lostAt[shard] != now)
+                .Where(shard => votes?.FindFullDisk(shard) is not null)
+                .ToDictionary(shard => shard, shard => votes!.FindFullDisk(shard)!);
             var lasting = lostAt.Keys.Where(shard => time.GetElapsedTime(lostAt[shard], now) >= ReportAfter).ToList();
             configurations.ReportLostDisks(votes?.ExplainLostDisks(lasting));
             _problem = lasting.Count == 0 ? null : votes?.Explain(lasting)

@@ -29,7 +29,8 @@ internal static partial class RegisterLog
     private static partial void LogMapUnreadable(ILogger logger, Exception exception);
 
     [LoggerMessage(9, LogLevel.Warning,
-        "{Silo} is stopping before {Shards} register shards were handed off; they may lack a majority until it is back.")]
+        "{Silo} is stopping before {Shards} register shards were handed off; they may lack a majority until it is back. "
+        + "Keep its disk. To remove it for good, start it again and run 'cluster leave' first.")]
     public static partial void LeavesBehind(this ILogger logger, string silo, int shards);
 
     [LoggerMessage(10, LogLevel.Debug, "A page of register shard {Shard} could not be fetched from {Silo}.")]

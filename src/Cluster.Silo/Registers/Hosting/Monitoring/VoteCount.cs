@@ -27,6 +27,12 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
             + (ExplainLostDisks(shards) ?? "See /health on each silo.");
     }
 
+    /// <summary>Names a full disk among a shard's holders, or returns null.</summary>
+    public string? FindFullDisk(int shard) =>
+        Holders(shard).Select(Find).FirstOrDefault(silo => silo is { IsDiskFull: true }) is { } full
+            ? RegisterSpace.FullText(full.Name)
+            : null;
+
     /// <summary>The remedy if lost disks keep some of these shards from repairing themselves; otherwise null.</summary>
     public string? ExplainLostDisks(IEnumerable<int> shards)
     {
@@ -49,5 +55,8 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
     private string? Cause(int shard, ReplicaMember member) =>
         Find(member) is not { } silo ? $"{member.Name} does not answer"
         : silo.Votes(shard, configurations[shard]) ? null
-        : $"{member.Name} does not vote";
+        : DescribeNonVoter(silo);
+
+    private static string DescribeNonVoter(ReplicaHostStatus silo) =>
+        silo.IsDiskFull ? $"the disk of {silo.Name} is full" : $"{silo.Name} does not vote";
 }

@@ -44,6 +44,8 @@ internal sealed class LostReplicaHost(string silo, TimeProvider time) : IReplica
 
     public Task<string[]> NamesAsync(string prefix, int limit) => LoseAsync<string[]>();
 
+    public Task<string[]> ReservedNamesAsync(int shard, string prefix, string after) => LoseAsync<string[]>();
+
     public Task<ReplicaViews> LookAsync(string[] keys) => LoseAsync<ReplicaViews>();
 
     public Task<RegisterStatistics> CountAsync() => LoseAsync<RegisterStatistics>();

@@ -64,6 +64,9 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 
     public Task<string[]> NamesAsync(string prefix, int limit) => Task.Run(() => services.Census.Names(prefix, limit));
 
+    public Task<string[]> ReservedNamesAsync(int shard, string prefix, string after) =>
+        Task.Run(() => services.Census.ReservedNamesIn(shard, prefix, after));
+
     public Task<ReplicaViews> LookAsync(string[] keys) => Task.Run(() => services.Census.InspectAsync(keys));
 
     public Task<RegisterStatistics> CountAsync() => Task.FromResult(services.Measures.Read(services.Convergent.HintCount));

@@ -107,7 +107,8 @@ internal sealed class ReplicaServices(
             configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
             [.. standings.Select(standing => standing.Outdated)],
             IsFull ? null : space.FindShardsToSweep(),
-            [.. standings.Select(VotingEpoch)]);
+            [.. standings.Select(VotingEpoch)],
+            storage.Replicas.IsFull);
     }
 
     private long VotingEpoch(ReplicaEpochs standing, int shard) =>

@@ -9,4 +9,6 @@ internal interface ISiloFiguresClient : IGrainServiceClient<ISiloFigures>
     Task<SiloMeasurement> MeasureAsync(SiloAddress silo);
 
     Task SuspectAsync(SiloAddress silo, SiloAddress suspect);
+
+    Task<int> LeaveAsync(SiloAddress silo);
 }

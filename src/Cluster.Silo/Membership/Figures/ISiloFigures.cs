@@ -12,4 +12,8 @@ internal interface ISiloFigures : IGrainService
     /// <inheritdoc cref="PeerWatch.Suspect"/>
     [Alias("Suspect")]
     Task SuspectAsync(SiloAddress suspect);
+
+    /// <inheritdoc cref="IHandOver.LeaveAsync"/>
+    [Alias("Leave")]
+    Task<int> LeaveAsync();
 }

@@ -8,4 +8,6 @@ internal sealed class SiloFiguresClient(IServiceProvider services) : GrainServic
     public Task<SiloMeasurement> MeasureAsync(SiloAddress silo) => GetGrainService(silo).MeasureAsync();
 
     public Task SuspectAsync(SiloAddress silo, SiloAddress suspect) => GetGrainService(silo).SuspectAsync(suspect);
+
+    public Task<int> LeaveAsync(SiloAddress silo) => GetGrainService(silo).LeaveAsync();
 }

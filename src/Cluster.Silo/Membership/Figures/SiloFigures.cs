@@ -8,7 +8,7 @@ namespace Cluster.Silo.Membership;
 [Reentrant]
 internal sealed class SiloFigures(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails local, ProcessorUse processor,
-    IQuorumStatus quorum, StorageStatus storage, PeerWatch peers)
+    IQuorumStatus quorum, StorageStatus storage, PeerWatch peers, IHandOver handOver)
     : GrainService(id, silo, loggers), ISiloFigures
 {
     public async Task<SiloMeasurement> MeasureAsync()
@@ -18,6 +18,8 @@ internal sealed class SiloFigures(
         return new SiloMeasurement(
             statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem, await problem, storage.Backup);
     }
+
+    public Task<int> LeaveAsync() => Task.Run(handOver.LeaveAsync);
 
     public Task SuspectAsync(SiloAddress suspect)
     {

@@ -1,0 +1,73 @@
+using Cluster.Sagas;
+
+namespace Cluster.Silo.Sagas.Hosting;
+
+/// <summary>Runs the shard's archive: when a page is full, and otherwise at each check.</summary>
+internal sealed partial class SagaShardGrain
+{
+    private readonly SemaphoreSlim _archiveTurn = new(1);
+    private Task _archiving = Task.CompletedTask;
+    private bool _hasLookedForUnarchived;
+
+    private SagaArchive Archive => field ??= new(Shard, services);
+
+    public async Task<int> PurgeAsync(string[] sagaIds, SagaFilter filter, CancellationToken cancellationToken)
+    {
+        await _archiveTurn.WaitAsync(cancellationToken);
+        try
+        {
+            return await Archive.PurgeAsync(sagaIds, filter, id => ChangeAsync(index => index.Purge(id)), cancellationToken);
+        }
+        finally
+        {
+            _archiveTurn.Release();
+        }
+    }
+
+    private void ArchiveLater(string sagaId)
+    {
+        Archive.Add(sagaId);
+        if (Archive.Waiting % SagaArchive.PageRecords == 0)
+            StartArchiving();
+    }
+
+    private void ArchiveAtCheck(SagaIndex index)
+    {
+        // A shard that has never settled a saga has no pages.
+        if (index.Page(SagaIndex.Settled) is not [_, ..] settled)
+            return;
+
+        // The previous activation may have ended before it archived these.
+        foreach (var entry in _hasLookedForUnarchived ? [] : settled.Where(entry => !entry.IsPurged))
+            Archive.Add(entry.Id);
+
+        _hasLookedForUnarchived = true;
+        StartArchiving();
+    }
+
+    private void StartArchiving()
+    {
+        if (_archiving.IsCompleted)
+            _archiving = ArchiveAsync();
+    }
+
+    /// <summary>Does not throw.</summary>
+    private async Task ArchiveAsync()
+    {
+        await _archiveTurn.WaitAsync();
+        try
+        {
+            await Archive.RunAsync(_stopping.Token);
+        }
+        catch (Exception e)
+        {
+            // The sagas stay whole in their registers, and the next check tries again.
+            if (!_stopping.IsCancellationRequested)
+                logger.ArchiveFailed(e, Shard);
+        }
+        finally
+        {
+            _archiveTurn.Release();
+        }
+    }
+}
