@@ -4,6 +4,7 @@ using Cluster.Benchmarks.Lake;
 using Cluster.Benchmarks.Learning;
 using Cluster.Benchmarks.Locks;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Overload;
 using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
@@ -37,4 +38,6 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     GraphsCommand.Create(),
     ScaleCommand.Create(),
     FailoverCommand.Create(),
+    OverloadCommand.Create(),
+    SoakCommand.Create(),
 }.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(20) });

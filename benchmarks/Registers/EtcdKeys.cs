@@ -18,9 +18,10 @@ internal sealed class EtcdKeys : IDisposable
         _keys = [.. _channels.Select(channel => new KV.KVClient(channel))];
     }
 
-    public async Task PutAsync(int caller, string name, byte[] value) =>
+    public async Task PutAsync(int caller, string name, byte[] value, TimeSpan? timeout = null) =>
         await _keys[caller % _keys.Length].PutAsync(
-            new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) });
+            new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) },
+            deadline: DateTime.UtcNow + timeout);
 
     /// <summary>Puts several keys in one transaction.</summary>
     public async Task PutAsync(int caller, IEnumerable<string> names, byte[] value)
