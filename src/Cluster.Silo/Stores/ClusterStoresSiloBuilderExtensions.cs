@@ -36,6 +36,7 @@ public static class ClusterStoresSiloBuilderExtensions
         builder.Services.AddSingleton<IConfigurationValidator, Validator>();
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton<SiloCalls<ISharedFolderCheck>>();
+        builder.Services.AddSingleton<TemporaryFiles>().AddHostedService(services => services.GetRequiredService<TemporaryFiles>());
         builder.AddGrainService<SharedFolderCheck>();
     }
 

@@ -1,19 +1,22 @@
+using Microsoft.Extensions.Logging;
+
 namespace Cluster.Silo.Stores;
 
 /// <summary>The folders of the main store in which queries, graphs and large results wait for a client.</summary>
-internal static class TemporaryFiles
+internal sealed class TemporaryFiles(FileStores stores, TimeProvider time, ILogger<TemporaryFiles> logger)
+    : HourlySweep("Temporary files", time, logger)
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
     private static readonly string[] Prefixes = [".tmp/query-", ".tmp/graphs/", ".tmp/rows/"];
 
     /// <summary>Deletes what clients have left behind.</summary>
-    public static async Task DeleteExpiredAsync(FileStores stores, DateTimeOffset now, CancellationToken cancellationToken)
+    public override async Task SweepAsync(CancellationToken cancellationToken)
     {
         if (stores.All.FirstOrDefault(store => store is { Name: FileStores.Main, IsReadOnly: false }) is not { } main)
             return;
 
         foreach (var prefix in Prefixes)
-            await DeleteAsync(main, prefix, now - Lifetime, cancellationToken);
+            await DeleteAsync(main, prefix, Time.GetUtcNow() - Lifetime, cancellationToken);
     }
 
     /// <summary>Deletes the files with a prefix that were written before a time.</summary>

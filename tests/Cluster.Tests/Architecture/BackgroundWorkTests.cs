@@ -22,6 +22,6 @@ public sealed partial class BackgroundWorkTests
         Assert.Equal(found.Distinct().Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
-    [GeneratedRegex(@": (SiloLoop|BackgroundService|DriverWatch)\b|Timer\(|\.NextTick\(|\(Schedule\.")]
+    [GeneratedRegex(@": (SiloLoop|BackgroundService|HourlySweep|DriverWatch)\b|Timer\(|\.NextTick\(|\(Schedule\.")]
     private static partial Regex Loop();
 }

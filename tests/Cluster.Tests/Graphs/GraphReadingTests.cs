@@ -1,7 +1,6 @@
 using Cluster.Graphs;
-using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Graphs;
 
@@ -104,7 +103,7 @@ public sealed class GraphReadingTests(GraphCluster cluster)
 
         var disposed = await cluster.ReadAsync("src,dst\n1,2");
         await disposed.DisposeAsync();
-        await cluster.Silos.Silos.Silos[0].ServiceProvider.GetServices<IHostedService>().OfType<BuildSweeper>().Single().SweepAsync(Token);
+        await cluster.Silos.Silos.Silos[0].ServiceProvider.GetRequiredService<TemporaryFiles>().SweepAsync(Token);
 
         Assert.Empty(StoredFiles());
         Assert.Contains("Read it again", (await Assert.ThrowsAsync<GraphFailedException>(() => old.PageRank().TopAsync(1, Token))).Message);

@@ -1,7 +1,6 @@
 using Cluster.Learning;
-using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Stores;
 using Cluster.Sql;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Longevity;
 
@@ -33,7 +32,7 @@ public sealed class ErasedValueTests
         Assert.Equal(0, await CountAsync());
         await new LogisticRegression().FitAsync(other, "even", cancellationToken: Token);
         aging.Clock.Advance(TimeSpan.FromHours(25));
-        await aging.Get<IEnumerable<IHostedService>>().OfType<BuildSweeper>().Single().SweepAsync(Token);
+        await aging.Get<TemporaryFiles>().SweepAsync(Token);
         Assert.False(Directory.Exists(Path.Combine(aging.StoreFolder, ".tmp")));
 
         await aging.Cluster.StopAsync();

@@ -1,9 +1,8 @@
 using Cluster.Learning;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
-using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Stores;
 using Cluster.Tests.Backup;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Longevity;
 
@@ -121,7 +120,7 @@ public sealed class YearTests(ITestOutputHelper output)
             await _aging.Cluster.ConnectAsync();
         }
 
-        await _aging.Get<IEnumerable<IHostedService>>().OfType<BuildSweeper>().Single().SweepAsync(Token);
+        await _aging.Get<TemporaryFiles>().SweepAsync(Token);
 
         // The silos look for shards to sweep and for logs to compact every few seconds.
         await Task.Delay(TimeSpan.FromSeconds(2), Token);

@@ -1,6 +1,4 @@
 using Cluster.Data;
-using Cluster.Silo.Stores;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Uploads;
@@ -23,43 +21,16 @@ internal sealed class JobBuilds(IGrainFactory grains) : IBuildUsers
     }
 }
 
-/// <summary>Deletes unused builds and temporary files, soon after the silo's start and then every hour. One silo would be enough.</summary>
-internal sealed class BuildSweeper(
-    BuildStore store, IEnumerable<IBuildUsers> users, TimeProvider time, ILogger<BuildSweeper> logger, FileStores? stores = null)
-    : BackgroundService
+/// <summary>Deletes unused builds.</summary>
+internal sealed class BuildSweeper(BuildStore store, IEnumerable<IBuildUsers> users, TimeProvider time, ILogger<BuildSweeper> logger)
+    : HourlySweep("Unused uploads", time, logger)
 {
-    public Task SweepAsync(CancellationToken cancellationToken) => Task.WhenAll(
-        store.SweepAsync(async () =>
-            [.. (await Task.WhenAll(users.Select(kind => kind.ListAssembliesAsync(cancellationToken)))).SelectMany(names => names)]),
-        stores is null ? Task.CompletedTask : TemporaryFiles.DeleteExpiredAsync(stores, time.GetUtcNow(), cancellationToken));
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        for (var pause = TimeSpan.FromMinutes(1); !stoppingToken.IsCancellationRequested; pause = TimeSpan.FromHours(1))
-        {
-            try
-            {
-                await Task.Delay(pause, time, stoppingToken);
-                await SweepAsync(stoppingToken).WaitAsync(stoppingToken);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                // The silo is stopping.
-            }
-            catch (Exception e)
-            {
-                // The next sweep retries.
-                logger.SweepFailed(e);
-            }
-        }
-    }
+    public override Task SweepAsync(CancellationToken cancellationToken) => store.SweepAsync(async () =>
+        [.. (await Task.WhenAll(users.Select(kind => kind.ListAssembliesAsync(cancellationToken)))).SelectMany(names => names)]);
 }
 
 internal static partial class UploadLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "Unused uploads or temporary files could not be deleted; trying again in an hour.")]
-    public static partial void SweepFailed(this ILogger logger, Exception exception);
-
     [LoggerMessage(2, LogLevel.Information, "Silo {Silo} did not report which assemblies it lacks.")]
     public static partial void OfferUnanswered(this ILogger logger, Exception exception, SiloAddress silo);
 }

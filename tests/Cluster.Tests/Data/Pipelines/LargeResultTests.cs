@@ -1,7 +1,6 @@
 using Cluster.Data;
-using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Data;
 
@@ -33,7 +32,7 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
         Assert.Contains("ToAsyncEnumerable", error.Message, StringComparison.Ordinal);
         Assert.Equal(Enumerable.Range(0, Items).Reverse().Select(Noise), await texts.ToAsyncEnumerable(Token).ToListAsync(Token));
         Assert.Equal([abandoned], Pages);
-        await cluster.Silos.Silos[0].ServiceProvider.GetServices<IHostedService>().OfType<BuildSweeper>().Single().SweepAsync(Token);
+        await cluster.Silos.Silos[0].ServiceProvider.GetRequiredService<TemporaryFiles>().SweepAsync(Token);
         Assert.Empty(Pages);
     }
 

@@ -1,4 +1,6 @@
+using Cluster.Silo.Stores;
 using Cluster.Sql;
+using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Tests.Sql.Statements.SqlSteps;
 
 namespace Cluster.Tests.Sql.Statements;
@@ -65,7 +67,7 @@ public sealed class CopyStatementTests(SplittingCluster cluster)
         await using var recent = await cluster.Client.Sql.ExportAsync($"SELECT unnest([2, 3, 1]) AS n", repeatable: true, Token);
         File.SetLastWriteTimeUtc(FileOf(old), File.GetLastWriteTimeUtc(FileOf(old)).AddHours(-25));
 
-        await using var next = await cluster.Client.Sql.ExportAsync($"SELECT 1", Token);
+        await cluster.Silos.Silos[0].ServiceProvider.GetRequiredService<TemporaryFiles>().SweepAsync(Token);
 
         Assert.False(File.Exists(FileOf(old)));
         Assert.Equal("1; 2; 3", await ReadInOrderAsync(recent));
