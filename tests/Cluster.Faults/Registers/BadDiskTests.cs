@@ -215,9 +215,8 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         const string Full = "The disk of silo silo-1 is full";
         (_small, var reason) = SmallDisk.TryMount(FolderOf("silo-1"), megabytes: 16);
         Assert.SkipWhen(_small is null, reason);
-        await StartAsync("silo-1");
+        await FillAsync("silo-1");
         var client = await _cluster.ConnectAsync();
-        await WriteAsync(client.Registers, Names, Old);
         _small.Fill();
 
         await Eventually.GivesAsync(
