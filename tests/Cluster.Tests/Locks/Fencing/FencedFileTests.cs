@@ -62,6 +62,10 @@ public sealed class FencedFileTests : IDisposable
                     var text = Disk.ReadText(Path);
                     Assert.Equal(20_000, text.Length);
                     Assert.Single(text.Distinct());
+
+                    // Without POSIX renames, as under Wine, a file that is open all the time can never be replaced.
+                    if (OperatingSystem.IsWindows())
+                        Thread.Sleep(10);
                 }
             },
             Token);
