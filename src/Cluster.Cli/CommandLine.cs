@@ -12,6 +12,7 @@ using Cluster.Cli.Locks;
 using Cluster.Cli.Registers;
 using Cluster.Cli.Resources;
 using Cluster.Cli.Sagas;
+using Cluster.Cli.Schedules;
 using Cluster.Cli.Sql;
 using Cluster.Cli.Streams;
 using Cluster.Cli.Transactions;
@@ -55,6 +56,7 @@ internal sealed class CommandLine(Terminal terminal)
         new LockCommand(),
         new RegisterCommand(),
         new SagaCommand(),
+        new ScheduleCommand(),
         new StreamsCommand(),
         new MirrorCommand(),
         new TransactionCommand(),

@@ -10,6 +10,7 @@ using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Scaling;
+using Cluster.Silo.Schedules;
 using Cluster.Silo.Security;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Streams;
@@ -121,6 +122,7 @@ public static class ClusterSiloBuilderExtensions
         builder.AddPushedEvents();
         builder.AddStreams();
         builder.AddBackups();
+        SchedulerWatch.AddTo(services);
         builder.AddGrainService<SiloLoads>();
         services.AddSingleton<ISiloLoadsClient, SiloLoadsClient>();
         return builder;

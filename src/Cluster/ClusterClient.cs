@@ -9,6 +9,7 @@ using Cluster.Locks.Session;
 using Cluster.Membership;
 using Cluster.Registers;
 using Cluster.Sagas;
+using Cluster.Schedules;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Transactions;
@@ -86,6 +87,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Models = new ClusterModels(grains);
         Registers = registers;
         Sagas = new ClusterSagas(grains, registers);
+        Schedules = new ClusterSchedules(grains);
         Silos = new ClusterSilos(grains);
         Sql = new ClusterSql(grains);
         Streams = new ClusterStreams(grains);
@@ -123,6 +125,9 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Gets the API for sagas and try-confirm-cancel: multi-step transactions that are undone by compensations.</summary>
     public ClusterSagas Sagas { get; }
+
+    /// <summary>Gets the API for schedules, which start sagas and run SQL statements at the ticks of a cron expression.</summary>
+    public ClusterSchedules Schedules { get; }
 
     /// <summary>Gets the API for SQL queries over CSV, JSON, Parquet and Excel files.</summary>
     public ClusterSql Sql { get; }

@@ -23,6 +23,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         ("/registers", "Registers"),
         ("/transactions", "Transactions"),
         ("/sagas", "Sagas"),
+        ("/schedules", "Schedules"),
     ];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Cluster.Cli.Files;
 using Cluster.Cli.Graphs;
 using Cluster.Cli.Learning;
+using Cluster.Cli.Schedules;
 using Cluster.Data;
 using Cluster.Files;
 using Cluster.Learning;
@@ -11,6 +12,7 @@ using Cluster.LocalHosting.Control;
 using Cluster.Locks;
 using Cluster.Registers;
 using Cluster.Sagas;
+using Cluster.Schedules;
 using Cluster.Shared;
 using Cluster.Sql;
 using Cluster.Streams;
@@ -58,6 +60,8 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaKind>))]
 [JsonSerializable(typeof(SagaBulkResult))]
+[JsonSerializable(typeof(ScheduleChangeDocument))]
+[JsonSerializable(typeof(IReadOnlyList<ScheduleStatus>))]
 [JsonSerializable(typeof(Sagas.SagaPurgeDocument))]
 [JsonSerializable(typeof(SagaStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStatus>))]

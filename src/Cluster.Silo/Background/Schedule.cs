@@ -19,6 +19,7 @@ internal sealed record Schedule(double Seconds, double QuietSeconds, bool IsPerS
     public static readonly Schedule MemoryReturn = new(2, 2);
     public static readonly Schedule Snapshots = new(5, 5);
     public static readonly Schedule RestoreOrders = new(5, 30);
+    public static readonly Schedule Scheduler = new(2, 15, IsPerSilo: true);
 
     public TimeSpan Interval => TimeSpan.FromSeconds(Seconds);
 }

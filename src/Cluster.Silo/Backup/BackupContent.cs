@@ -30,8 +30,11 @@ internal abstract record BackupContent
     /// <summary>Whether a register holds user data, as opposed to the bookkeeping that even an idle cluster writes.</summary>
     public static bool IsData(string name, byte[]? value) =>
         (!ReservedNames.Has(name) || name.StartsWith(ReservedNames.Participants, StringComparison.Ordinal)
-            || name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal))
+            || IsSagaOrSchedule(name))
         && RegisterContent.Of(new Versioned(default, default, value)) is not { Stored: null, Pending: null };
+
+    private static bool IsSagaOrSchedule(string name) => name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal)
+        || (name.StartsWith(ReservedNames.Schedules, StringComparison.Ordinal) && name != ReservedNames.Schedules);
 
     /// <summary>Whether a row holds user data. In format 1, the platform's own rows have no owner.</summary>
     public static bool IsData(GrainRow row) => row.Payload is not null && (row.State, row.Owner?.Split('/')[0]) is not

@@ -60,6 +60,8 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddLifecycleParticipant<SiloDeaths>();
         services.AddSingleton<ParticipantServices>();
         services.AddSingleton<GrainParticipants>();
+        services.AddSingleton<IGrainParticipants>(provider => provider.GetRequiredService<GrainParticipants>());
+        services.AddLifecycleParticipant<DirectCallReceiver>();
         services.AddSingleton<IPlacementStrategyResolver, ParticipantPlacementResolver>();
         services.AddPlacementDirector<ParticipantPlacement, ParticipantDirector>();
         services.AddSingleton<LendingSilos>();

@@ -9,6 +9,7 @@ using Cluster.Locks.Protocol;
 using Cluster.Membership;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
+using Cluster.Schedules;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Transactions.Watching;
@@ -107,6 +108,11 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<ISagaGrain>(nameof(ISagaGrain.StartChildAsync))] = new("act as a parent saga", Operators),
             [Of<ISagaGrain>(nameof(ISagaGrain.CancelChildAsync))] = new("act as a parent saga", Operators),
             [Of<ISagaGrain>(nameof(ISagaGrain.ReportChildAsync))] = new("act as a child saga", Operators),
+            [Of<ISchedulerGrain>(nameof(ISchedulerGrain.SetAsync))] = new("set schedules", Developers),
+            [Of<ISchedulerGrain>(nameof(ISchedulerGrain.ListAsync))] = new("list schedules", Both),
+            [Of<ISchedulerGrain>(nameof(ISchedulerGrain.PauseAsync))] = new("pause and resume schedules", Both),
+            [Of<ISchedulerGrain>(nameof(ISchedulerGrain.TriggerAsync))] = new("trigger schedules", Both),
+            [Of<ISchedulerGrain>(nameof(ISchedulerGrain.DeleteAsync))] = new("delete schedules", Both),
             [Of<ILearningGrain>(nameof(ILearningGrain.RunAsync))] = new("read tables and train models", Developers, "learning"),
             [Of<ILearningGrain>(nameof(ILearningGrain.WriteModelAsync))] = new("read tables and train models", Developers, "learning"),
             [Of<IGraphFilesGrain>(nameof(IGraphFilesGrain.DeleteAsync))] = new("delete graphs", Developers, "learning"),

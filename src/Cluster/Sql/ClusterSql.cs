@@ -123,6 +123,22 @@ public sealed class ClusterSql
         return (await WriteAsync(statement, StatementPurpose.Execute, null, cancellationToken).ConfigureAwait(false)).End.Result!;
     }
 
+    /// <summary>Runs a statement under an ID, for a caller that may crash and run it again.</summary>
+    /// <param name="statement">The statement.</param>
+    /// <param name="id">The same for each call. Tables and the catalog apply it once.</param>
+    /// <param name="beforeCommit">Runs before the commit of a statement that would take effect twice. It may throw to prevent that.</param>
+    /// <param name="cancellationToken">Stops the polling, after which the silo drops the attempt.</param>
+    internal async Task<SqlStatementResult> ExecuteOnceAsync(
+        SqlQuery statement, Guid id, Func<Task> beforeCommit, CancellationToken cancellationToken)
+    {
+        var grain = _grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
+        var order = new StatementOrder(id, Question(statement), StatementPurpose.Execute);
+        var end = await StatementCall
+            .RunAsync((next, wait) => grain.RunAsync(next, wait, cancellationToken), order, cancellationToken, beforeCommit)
+            .ConfigureAwait(false);
+        return end.Result ?? throw Failure(end.Error, statement.Text, end.IsTransient);
+    }
+
     /// <summary>Writes a query's result, of any size, to a temporary file that all silos can read.</summary>
     internal Task<ExportedRows> ExportAsync(SqlQuery query, CancellationToken cancellationToken) =>
         ExportAsync(query, repeatable: false, cancellationToken);

@@ -6,7 +6,8 @@ internal static class StatementCall
     /// <summary>Returns the final attempt, which either has a result, or failed without effect.</summary>
     /// <exception cref="OutcomeUnknownException">An attempt was permitted to commit, and its outcome is unknown.</exception>
     public static async Task<StatementProgress> RunAsync(
-        Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken)
+        Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken,
+        Func<Task>? beforeUnrepeatableCommit = null)
     {
         var permitted = new HashSet<Guid>();
         while (true)
@@ -22,7 +23,9 @@ internal static class StatementCall
             if (hasRival && !progress.IsIdempotent)
                 throw Unknown("Its silo was lost during the commit.");
 
-            permitted.Add(progress.Attempt);
+            if (permitted.Add(progress.Attempt) && !progress.IsIdempotent && beforeUnrepeatableCommit is not null)
+                await beforeUnrepeatableCommit().ConfigureAwait(false);
+
             order = order with { Permit = progress.Attempt };
         }
     }

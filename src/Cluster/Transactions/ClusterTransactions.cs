@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Cluster.Client;
 using Cluster.Registers;
+using Cluster.Registers.Typing;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
@@ -150,7 +151,15 @@ public sealed partial class ClusterTransactions
         }
     }
 
-    private static TransactionAbortedException NotAdmitted() =>
+    /// <exception cref="ArgumentException">The value of the state is too large.</exception>
+    internal static byte[] CheckSize(byte[] value, string state) => TypedValue.LengthOf(value) <= MaxStateBytes
+        ? value
+        : throw new ArgumentException(
+            $"A transactional state may have at most {MaxStateBytes:N0} bytes when it is serialized; "
+                + $"'{state}' would have {TypedValue.LengthOf(value):N0}.",
+            nameof(value));
+
+    internal static TransactionAbortedException NotAdmitted() =>
         new($"Nothing happened: the transaction did not start. {Admission.Explain("transactions")}", TransactionAbortCause.Deadline);
 
     private async Task<TResult> RunAttemptsAsync<TResult>(
@@ -163,10 +172,9 @@ public sealed partial class ClusterTransactions
         {
             cancellationToken.ThrowIfCancellationRequested();
             var left = deadline - _runner.Now;
-            var context = new TransactionContext(
-                _runner.Origin(id, owner), isReadOnly && id.Attempt <= options.LockAfterAttempts, isReadOnly, left > TimeSpan.Zero
-                ? left
-                : TimeSpan.Zero);
+            var origin = _runner.Origin(id, owner) with { HasGrace = _runner.Grace.AsksForGrace };
+            var isSnapshot = isReadOnly && id.Attempt <= options.LockAfterAttempts;
+            var context = new TransactionContext(origin, isSnapshot, isReadOnly, left > TimeSpan.Zero ? left : TimeSpan.Zero);
             var ended = await new AttemptRun<TResult>(_runner, context, code).RunAsync(cancellationToken).ConfigureAwait(true);
             switch (ended.Outcome)
             {
@@ -184,6 +192,9 @@ public sealed partial class ClusterTransactions
                     ExceptionDispatchInfo.Throw(ended.Failure!);
                     break;
             }
+
+            if (origin.HasGrace && ended.Cause == AbortCause.Wounded)
+                _runner.Grace.OnWoundedDespiteGrace();
 
             // The deadline usually cuts the last attempt short, so an earlier one has the cause.
             noQuorum = ended.Failure as QuorumUnreachableException ?? noQuorum;

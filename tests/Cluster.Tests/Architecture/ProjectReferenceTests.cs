@@ -13,6 +13,7 @@ public sealed class ProjectReferenceTests
         ["Cluster.Analyzers"] = [],
         ["Cluster.Locks.RabbitMq"] = ["Cluster"],
         ["Cluster.Transactions.Postgres"] = ["Cluster"],
+        ["Cluster.OrleansTransactions"] = ["Cluster"],
         ["Cluster.EntityFrameworkCore"] = ["Cluster.Transactions.Postgres"],
         ["Cluster.Formats"] = [],
         ["Cluster.Learning.Training"] = ["Cluster.Formats"],

@@ -8,7 +8,7 @@ namespace Cluster.Tests.Architecture;
 public sealed class SliceTests
 {
     private static readonly string[] Slices =
-        ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams", "Graphs", "Backup"];
+        ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams", "Graphs", "Backup", "Schedules", "Hosting"];
 
     private static readonly string[] Foundation =
         ["Client", "Health", "Membership", "Messaging", "Scaling", "Security", "Shapes", "Storage"];
@@ -35,6 +35,9 @@ public sealed class SliceTests
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
         ("Tables", "Sql"), // A column's declared type is written as in SQL.
         ("Shapes", "Data"), // Stored types are described by the codecs of pipelines.
+        ("Schedules", "Registers"), ("Schedules", "Transactions"), ("Schedules", "Sagas"), ("Schedules", "Sql"),
+        ("Schedules", "Streams"), // Time zones are found as for windows.
+        ("Hosting", "Locks"), ("Hosting", "Registers"), ("Hosting", "Schedules"), // Each is one registration in a host.
         ("Scaling", "Compute"), // The advice counts waiting tasks.
         .. new[] { "Locks", "Registers", "Transactions", "Stores", "Tables" }.Select(slice => ("Backup", slice)),
         .. Slices.Append("Files").Select(slice => ("Security", slice)), // Access rules name the calls of every slice.

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Cluster.Security;
+using Cluster.OrleansTransactions;
 using Cluster.Silo;
 using Cluster.Transactions.Postgres;
 using Microsoft.Extensions.Configuration;
@@ -23,7 +24,7 @@ public sealed partial class ConfigurationTests
 
     /// <summary>The options classes in the referenced assemblies, found by their constant <c>SectionName</c>.</summary>
     private static readonly Dictionary<Type, string> Sections =
-        new[] { typeof(ClusterClientOptions), typeof(ClusterSiloOptions), typeof(PostgresRecoveryOptions) }
+        new[] { typeof(ClusterClientOptions), typeof(ClusterSiloOptions), typeof(PostgresRecoveryOptions), typeof(OrleansTransactionsOptions) }
             .SelectMany(type => type.Assembly.GetTypes())
             .Select(type => type.GetField("SectionName"))
             .OfType<FieldInfo>()

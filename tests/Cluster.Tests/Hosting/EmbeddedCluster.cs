@@ -61,6 +61,14 @@ public sealed class EmbeddedCluster : IAsyncDisposable
         return host.Services.GetRequiredService<ClusterClient>();
     }
 
+    /// <summary>Starts a host that has the clients' settings, and adds Cluster in its own way.</summary>
+    public async Task<IHost> StartHostAsync(Action<HostApplicationBuilder> configure)
+    {
+        var host = Build(ClientSettings, configure);
+        await StartAsync(host);
+        return host;
+    }
+
     /// <summary>Stops a silo gracefully.</summary>
     public async Task StopAsync(IHost host)
     {

@@ -43,6 +43,20 @@ public sealed class LockTableTests
     }
 
     [Fact]
+    public void Holder_WithGrace_IsWoundedOnlyWhenItEnds()
+    {
+        _youngest.HasGrace = true;
+        _locks.Acquire(_youngest, "x", exclusive: true);
+
+        _locks.Acquire(_oldest, "x", exclusive: true);
+        Assert.Empty(_locks.TakeWounded());
+
+        _youngest.HasGrace = false;
+        _locks.Review();
+        Assert.Equal([_youngest], _locks.TakeWounded());
+    }
+
+    [Fact]
     public void Younger_WhoNeedsWhatAnOlderHolds_Waits()
     {
         _locks.Acquire(_oldest, "x", exclusive: true);

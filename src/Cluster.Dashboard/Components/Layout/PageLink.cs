@@ -23,6 +23,7 @@ internal sealed record PageLink(string Href, string Icon, string Name, bool IsIn
         new("learning", Icons.Material.Outlined.ModelTraining, "Learning"),
         new("transactions", Icons.Material.Outlined.SwapHoriz, "Transactions"),
         new("sagas", Icons.Material.Outlined.AltRoute, "Sagas", IsInBar: true),
+        new("schedules", Icons.Material.Outlined.Schedule, "Schedules"),
         new("locks", Icons.Material.Outlined.Lock, "Locks", IsInBar: true),
         new("registers", Icons.Material.Outlined.Layers, "Registers"),
     ];

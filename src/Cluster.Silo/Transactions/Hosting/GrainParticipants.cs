@@ -1,10 +1,13 @@
 using Cluster.Registers;
+using Cluster.Transactions.Calling;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Attaches a participant to a grain activation, from the creation of its first state until deactivation.</summary>
-internal sealed class GrainParticipants(ParticipantHosts hosts, ParticipantServices services)
+internal sealed class GrainParticipants(ParticipantHosts hosts, ParticipantServices services) : IGrainParticipants
 {
+    IParticipantItems IGrainParticipants.Of(IGrainContext grain) => Of(grain);
+
     /// <summary>Gets or creates the participant that all states of an activation share.</summary>
     public ParticipantHost Of(IGrainContext grain)
     {

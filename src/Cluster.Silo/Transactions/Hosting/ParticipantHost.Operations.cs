@@ -20,11 +20,25 @@ internal sealed partial class ParticipantHost
     private Dictionary<TransactionId, LocalSession>? _sessions;
     private bool _isChecked;
 
-    /// <summary>Performs an operation in the caller's transaction, waiting for the item's lock if necessary.</summary>
-    /// <returns>The value read, or null if there is none.</returns>
+    public async Task<byte[]?> PeekAsync(string item)
+    {
+        await LoadAsync();
+        lock (_gate)
+            return _participant!.Record.Items.TryGetValue(item, out var value) ? value.Value : null;
+    }
+
+    public async ValueTask<byte[]?> LockAsync(string item)
+    {
+        // Parallel calls of one transaction that waited all get one value, so they read again.
+        var reading = OperateAsync(item, Access.ReadForUpdate, null);
+        var waits = !reading.IsCompleted;
+        var read = await reading;
+        return waits ? await OperateAsync(item, Access.ReadForUpdate, null) : read;
+    }
+
     public async ValueTask<byte[]?> OperateAsync(string item, Access access, byte[]? value)
     {
-        CheckGrain();
+        CheckGrain(item);
         var scope = TransactionScope.Current ?? throw new InvalidOperationException(
             $"The state '{item}' of {name} is used outside of a transaction: "
             + $"call the grain within cluster.Transactions.RunAsync, from a process that was set up with AddCluster.");
@@ -144,7 +158,10 @@ internal sealed partial class ParticipantHost
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (answer.IsCompleted)
                 return await answer;
-            if (left > DeactivationCheckInterval && !await TakesCallsAsync())
+
+            // A slow silo fails the check too. A transaction that is not retried relies on the holder's lock timeout instead.
+            var checks = left > DeactivationCheckInterval && context.Origin.LockTimeout is null;
+            if (checks && !await TakesCallsAsync())
                 Do(participant => participant.Retire(Now));
         }
 
@@ -238,9 +255,10 @@ internal sealed partial class ParticipantHost
             return _sessions?.GetValueOrDefault(reply.Transaction)?.Ended is { } cause ? no with { Cause = cause } : reply;
     }
 
-    private void CheckGrain()
+    private void CheckGrain(string item)
     {
-        if (_isChecked)
+        // The states of Orleans' API are not declared. Orleans does not require their grains to be reentrant.
+        if (_isChecked || !_items.Contains(item))
             return;
         if (grain.GrainInstance?.GetType() is { } type && type.GetCustomAttribute<ReentrantAttribute>() is null)
         {

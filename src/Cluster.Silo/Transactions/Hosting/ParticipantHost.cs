@@ -14,7 +14,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// Hosts the <see cref="TransactionParticipant"/> of a grain activation, with one item for each of the grain's states. Takes over the
 /// durable record on first use. Thread-safe.
 /// </summary>
-internal sealed partial class ParticipantHost(string name, ParticipantServices services, IGrainContext grain)
+internal sealed partial class ParticipantHost(string name, ParticipantServices services, IGrainContext grain) : IParticipantItems
 {
     private static readonly TimeSpan LoadRetryDelay = TimeSpan.FromMilliseconds(200);
 
@@ -250,8 +250,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
                         (services.Grains, recall.StartedAt),
                         static asked => asked.Grains.GetGrain<IStateBorrower>(0).RecallAsync(asked.StartedAt).Ignore());
                     break;
-                case SuspectEffect:
+                case SuspectEffect suspect:
                     services.Waits.Suspect();
+                    if (suspect.IsProtected)
+                        services.Waits.BreakCycles();
                     break;
                 case AbortDecisionEffect abort:
                     _ = DecideAsync(abort);

@@ -6,9 +6,11 @@ using Cluster.Transactions.Calling;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>The participants that are active on this silo. Thread-safe.</summary>
-internal sealed class ParticipantHosts : ILocalParticipants
+internal sealed class ParticipantHosts(ILocalSiloDetails silo) : ILocalParticipants
 {
     private readonly ConcurrentDictionary<string, ParticipantHost> _hosts = new(StringComparer.Ordinal);
+
+    public string Silo => silo.Name;
 
     public int Participants => _hosts.Count;
 

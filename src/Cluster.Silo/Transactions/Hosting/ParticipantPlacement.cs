@@ -1,9 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Transactions;
+using Cluster.Transactions.Running;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Runtime.Placement;
@@ -24,13 +26,16 @@ internal sealed class ParticipantPlacementResolver(IServiceProvider services) : 
     {
         var applies = properties?.Properties.ContainsKey(WellKnownGrainTypeProperties.PlacementStrategy) == false
             && services.GetRequiredService<GrainClassMap>().TryGetGrainClass(grainType, out var grainClass)
-            && grainClass.GetConstructors().SelectMany(constructor => constructor.GetParameters())
-                .Any(parameter => parameter.IsDefined(typeof(TransactionalStateAttribute), inherit: false))
+            && grainClass.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Any(IsState)
             && services.GetService<PlacementStrategy>() is ResourceOptimizedPlacement
             && !services.GetServices<IPlacementStrategyResolver>()
                 .Any(other => other != this && other.TryResolvePlacementStrategy(grainType, properties, out _));
         return (result = applies ? new ParticipantPlacement() : null) is not null;
     }
+
+    private bool IsState(ParameterInfo parameter) =>
+        parameter.IsDefined(typeof(TransactionalStateAttribute), inherit: false)
+        || services.GetService<IOrleansBridge>()?.IsState(parameter) == true;
 }
 
 /// <summary>Implements <see cref="ParticipantPlacement"/>. Falls back to Orleans' placement when colocation gains nothing.</summary>

@@ -1,24 +1,32 @@
+using Cluster.Messaging;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Locks.Deadlocks;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
+using Cluster.Transactions.Running;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Collects the transactions' lock waits from all silos for the deadlock detector. Thread-safe.</summary>
+/// <summary>
+/// Collects the transactions' lock waits from all silos for the deadlock detector, and breaks deadlocks among transactions alone.
+/// Thread-safe.
+/// </summary>
 internal sealed class TransactionWaits(
     IGrainFactory grains, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time,
-    ILogger<TransactionWaits> logger) : IWaitSource
+    Lazy<TransactionRunner> runner, ILogger<TransactionWaits> logger) : IWaitSource
 {
     /// <summary>Deadlock detection ignores shorter waits.</summary>
     public static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan MinReportInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromMilliseconds(300);
+
     private readonly long _began = time.GetTimestamp();
     private long _reportedAt = long.MinValue;
+    private int _scanRequests;
 
     /// <summary>Notifies the deadlock detector of a long wait on this silo. Notifications are rate-limited.</summary>
     public void Suspect()
@@ -30,13 +38,14 @@ internal sealed class TransactionWaits(
             grains.GetGrain<IDeadlockDetectorGrain>(0).SuspectTransactionsAsync().Ignore();
     }
 
-    public async Task<IEnumerable<GraphEntry>> CollectAsync(TimeSpan timeout)
+    /// <summary>Looks for cycles of waits among transactions, and aborts one in each. Requests during a scan share the next one.</summary>
+    public void BreakCycles()
     {
-        var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
-        var waits = await Task.WhenAll(
-            members.Select(member => AskAsync(silos.On(member.SiloAddress).WaitsAsync(MinWait), member.Name, timeout)));
-        return waits.OfType<ParticipantWaits[]>().SelectMany(ofSilo => ofSilo).SelectMany(GraphEntry.Of);
+        if (Interlocked.Increment(ref _scanRequests) == 1)
+            HostWork.Queue(this, static waits => waits.ScanAsync().Ignore());
     }
+
+    public async Task<IEnumerable<GraphEntry>> CollectAsync(TimeSpan timeout) => (await ListAsync(timeout)).SelectMany(GraphEntry.Of);
 
     public async Task<IReadOnlySet<TransactionId>> FindRunningAsync(IEnumerable<TransactionOrigin> attempts, TimeSpan timeout)
     {
@@ -50,6 +59,37 @@ internal sealed class TransactionWaits(
             return answers is null ? [] : ids.Where((_, i) => answers[i]);
         }));
         return running.SelectMany(ids => ids).ToHashSet();
+    }
+
+    private async Task<List<ParticipantWaits>> ListAsync(TimeSpan timeout)
+    {
+        var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
+        var waits = await Task.WhenAll(
+            members.Select(member => AskAsync(silos.On(member.SiloAddress).WaitsAsync(MinWait), member.Name, timeout)));
+        return [.. waits.OfType<ParticipantWaits[]>().SelectMany(ofSilo => ofSilo)];
+    }
+
+    /// <summary>The silos answer at different times, so a cycle may have ended. Aborting an unprepared session is safe anyway.</summary>
+    private async Task ScanAsync()
+    {
+        try
+        {
+            var waits = await ListAsync(ScanTimeout);
+            var victims = WaitCycles.FindVictims(waits.SelectMany(participant => participant.Items));
+            foreach (var (participant, items) in waits)
+            {
+                var contenders = items.SelectMany(item => item.Holders.Concat(item.Waiters));
+                foreach (var victim in contenders.Where(contender => victims.Contains(contender.Transaction.Id)))
+                    runner.Value.Messenger.Send(participant, null, new AbandonRequest(victim.Transaction.Id, victim.Session));
+            }
+
+            await Task.Delay(MinWait, time);
+        }
+        finally
+        {
+            if (Interlocked.Exchange(ref _scanRequests, 0) > 1)
+                BreakCycles();
+        }
     }
 
     private async Task<TAnswer?> AskAsync<TAnswer>(Task<TAnswer> asked, string whom, TimeSpan timeout)

@@ -87,14 +87,7 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
             : () => default!;
     }
 
-    /// <summary>Reads for an update. Parallel calls of one transaction that waited all get one value, so they read again.</summary>
-    private async ValueTask<byte[]?> LockAsync()
-    {
-        var reading = _host.OperateAsync(_name, Access.ReadForUpdate, null);
-        var waits = !reading.IsCompleted;
-        var read = await reading;
-        return waits ? await _host.OperateAsync(_name, Access.ReadForUpdate, null) : read;
-    }
+    private ValueTask<byte[]?> LockAsync() => _host.LockAsync(_name);
 
     private async ValueTask<T> ReplaceAsync(byte[]? read, T value)
     {
@@ -107,13 +100,5 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
 
     private T Decode(byte[]? bytes) => bytes is null ? Initial() : TypedValue.Read<T>(_serializer, bytes);
 
-    private byte[] Encode(T value) => Check(TypedValue.Write(_serializer, value), _name);
-
-    /// <exception cref="ArgumentException">The value is too large.</exception>
-    internal static byte[] Check(byte[] value, string name) => TypedValue.LengthOf(value) <= ClusterTransactions.MaxStateBytes
-        ? value
-        : throw new ArgumentException(
-            $"A transactional state may have at most {ClusterTransactions.MaxStateBytes:N0} bytes when it is serialized; "
-                + $"'{name}' would have {TypedValue.LengthOf(value):N0}.",
-            nameof(value));
+    private byte[] Encode(T value) => ClusterTransactions.CheckSize(TypedValue.Write(_serializer, value), _name);
 }

@@ -10,6 +10,12 @@ internal sealed class LockOwner(TransactionId transaction)
     /// <summary>See <see cref="OperationRequest.CanBorrow"/>.</summary>
     public bool CanBorrow { get; set; }
 
+    /// <summary>Whether older transactions wait for this owner. See <see cref="TransactionOrigin.LockTimeout"/>.</summary>
+    public bool IsProtected { get; init; }
+
+    /// <summary>Whether older transactions still wait for this owner. See <see cref="TransactionOrigin.HasGrace"/>.</summary>
+    public bool HasGrace { get; set; }
+
     /// <summary>The items it holds or waits for.</summary>
     public HashSet<string> Items { get; } = new(StringComparer.Ordinal);
 

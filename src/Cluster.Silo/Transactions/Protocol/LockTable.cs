@@ -7,6 +7,10 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// for older ones, so waits never form a cycle, within a participant or across participants. Locks are granted strictly oldest first,
 /// except that only sequencers can lock a lent item.
 /// </summary>
+/// <remarks>
+/// A protected owner is wounded only in a conflict over an upgrade, which is decided at once as in Orleans.Transactions. Waits for such
+/// owners can form cycles, which <see cref="WaitCycles"/> finds.
+/// </remarks>
 internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLent = null)
 {
     private ArrayMap<string, ItemLock> _locks;
@@ -43,7 +47,7 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
         }
     }
 
-    /// <summary>Reevaluates all waiters, because an item may no longer be lent.</summary>
+    /// <summary>Reevaluates all waiters, because an item may no longer be lent, or a grace may have ended.</summary>
     public void Review()
     {
         foreach (var (item, found) in _locks)
@@ -97,14 +101,16 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
                 continue;
             }
 
-            var isBlocked = false;
+            var (isBlocked, isUpgrade) = (false, found.Holders.ContainsKey(owner));
             foreach (var (holder, holdsExclusive) in found.Holders)
             {
                 if (holder == owner || !(exclusive || holdsExclusive))
                     continue;
                 isBlocked = true;
-                if (rules.Wounds(owner.Transaction, holder) && _wounded?.Contains(holder) != true)
-                    (_wounded ??= []).Add(holder);
+                if (isUpgrade && owner.IsProtected && holder.Transaction.IsOlderThan(owner.Transaction))
+                    Wound(owner);
+                else if ((isUpgrade || holder is { IsProtected: false, HasGrace: false }) && rules.Wounds(owner.Transaction, holder))
+                    Wound(holder);
             }
 
             if (isBlocked)
@@ -118,6 +124,12 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
             _locks = _locks.Without(item);
     }
 
+    private void Wound(LockOwner owner)
+    {
+        if (_wounded?.Contains(owner) != true)
+            (_wounded ??= []).Add(owner);
+    }
+
     private sealed class ItemLock
     {
         /// <summary>Maps each holder to whether its lock is exclusive.</summary>
@@ -128,7 +140,10 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
 
         public void Enqueue(LockOwner owner, bool exclusive)
         {
-            var place = Waiters.FindIndex(waiter => owner.Transaction.IsOlderThan(waiter.Owner.Transaction));
+            // Older waiters do not wound a protected holder, so its upgrade must not wait behind them.
+            var place = owner.IsProtected && Holders.ContainsKey(owner)
+                ? 0
+                : Waiters.FindIndex(waiter => owner.Transaction.IsOlderThan(waiter.Owner.Transaction));
             Waiters.Insert(place < 0 ? Waiters.Count : place, (owner, exclusive));
         }
 

@@ -26,7 +26,8 @@ internal sealed record NotifyEffect(string Participant, AppliedRequest Request) 
 internal sealed record SyncEffect(long Attempt, RecordStamp Expected, ParticipantRecord Record) : ParticipantEffect;
 
 /// <summary>Notify the deadlock detector of a long lock wait.</summary>
-internal sealed record SuspectEffect : ParticipantEffect;
+/// <param name="IsProtected">Whether a protected session is here, so that transactions alone may form a cycle.</param>
+internal sealed record SuspectEffect(bool IsProtected) : ParticipantEffect;
 
 /// <summary>Ask the sequencer to return what it has borrowed; the request may get lost.</summary>
 /// <param name="StartedAt">The start time of the waiting transaction.</param>

@@ -40,6 +40,9 @@ internal sealed record ParticipantSettings
     /// </summary>
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a session that asks for grace may hold its locks before an older transaction wounds it.</summary>
+    public TimeSpan Grace { get; init; } = TimeSpan.FromMilliseconds(50);
+
     /// <summary>The interval at which deadlock detection is triggered again while the wait continues.</summary>
     public TimeSpan SuspectInterval { get; init; } = TimeSpan.FromSeconds(2);
 

@@ -3,7 +3,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>A transaction's state at a participant before it prepares. Held in memory only.</summary>
-internal sealed class Session(TransactionId transaction, SessionId id, object coordinator)
+internal sealed class Session(TransactionId transaction, SessionId id, object coordinator, TransactionOrigin? origin)
 {
     public TransactionId Transaction => transaction;
 
@@ -12,7 +12,8 @@ internal sealed class Session(TransactionId transaction, SessionId id, object co
     /// <summary>The sender to notify when the session ends.</summary>
     public object Coordinator => coordinator;
 
-    public LockOwner Owner { get; } = new(transaction);
+    public LockOwner Owner { get; } =
+        new(transaction) { IsProtected = origin?.LockTimeout is not null, HasGrace = origin?.HasGrace == true };
 
     public ArrayMap<string, byte[]?> Writes { get; set; }
 
@@ -22,7 +23,10 @@ internal sealed class Session(TransactionId transaction, SessionId id, object co
     public List<(OperationRequest Request, object From, TimeSpan Since)> Waiting { get; } = [];
 
     /// <summary>Where the transaction's code runs, or null if unknown.</summary>
-    public TransactionOrigin? Origin { get; init; }
+    public TransactionOrigin? Origin => origin;
+
+    /// <summary>When the session got its first lock, or null while it has none.</summary>
+    public TimeSpan? LockedAt { get; set; }
 
     /// <summary>Items whose locks were not granted immediately. For diagnostics only.</summary>
     public HashSet<string> WaitedFor { get; } = [];

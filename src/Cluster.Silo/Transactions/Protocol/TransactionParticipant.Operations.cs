@@ -47,7 +47,7 @@ internal sealed partial class TransactionParticipant
             return request.Session is null || request.Session == session.Id ? session : null;
         if (request.Session is not null)
             return null;
-        session = new Session(request.Transaction, new SessionId(Epoch, ++_sessionNumber), from) { Origin = request.Origin };
+        session = new Session(request.Transaction, new SessionId(Epoch, ++_sessionNumber), from, request.Origin);
         _sessions = _sessions.With(request.Transaction, session);
         _watch?.Record(request.Transaction, TransactionEventKind.Begun);
         return session;
@@ -63,6 +63,7 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
+        session.LockedAt ??= _now;
         if (promised is not null && _rules.WaitsForDependencies)
             session.Dependencies.Add(promised.Session);
         if (request.Access == Access.Write)

@@ -6,9 +6,12 @@ namespace Cluster.Silo.Transactions.Protocol;
 
 internal sealed partial class TransactionParticipant
 {
+    /// <summary>The sessions whose yes vote as a reader waits for a sync. A repeated request must not overtake it with a no.</summary>
+    private HashSet<SessionId>? _validated;
+
     private void Validate(object from, ValidateRequest request)
     {
-        if (request.Session.Epoch > Epoch)
+        if (request.Session.Epoch > Epoch || _validated?.Contains(request.Session) == true)
             return;
         if (FindCompleteSession(request.Transaction, request.Session, request.Operations) is not { } session)
         {
@@ -26,7 +29,14 @@ internal sealed partial class TransactionParticipant
         // The yes vote waits for a sync, which proves that no other activation was serving the same items at this point.
         _watch?.Record(session.Transaction, TransactionEventKind.Validated);
         End(session, reportedCause: null, isValidated: true);
-        AfterSync(request, () => Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.Yes)));
+        (_validated ??= []).Add(request.Session);
+        AfterSync(request, () =>
+        {
+            _validated!.Remove(request.Session);
+            if (_validated.Count == 0)
+                _validated = null;
+            Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.Yes));
+        });
     }
 
     private void Prepare(object from, PrepareRequest request)

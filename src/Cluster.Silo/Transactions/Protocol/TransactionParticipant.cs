@@ -95,7 +95,7 @@ internal sealed partial class TransactionParticipant
 
             foreach (var (_, session) in _sessions)
                 at = Min(at, _now + IdleTimeoutOf(session));
-            at = Min(Min(at, _suspectAt), Min(_confirmAt, _recallAt));
+            at = Min(Min(at, _graceEndsAt), Min(_suspectAt, Min(_confirmAt, _recallAt)));
             return at == TimeSpan.MaxValue ? null : at;
 
             static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
@@ -162,6 +162,7 @@ internal sealed partial class TransactionParticipant
         FindOutcomes();
         FindForgettable();
         TickLoans();
+        TickGraces();
         FollowLocks();
         TickDeadlocks();
         TickSync();

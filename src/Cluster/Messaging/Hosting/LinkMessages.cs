@@ -9,6 +9,7 @@ internal enum LinkKind : byte
     LockRequests = 19,
     ParticipantRequests = 20,
     ParticipantAnswers = 21,
+    GrainCalls = 22,
 }
 
 /// <summary>Describes how to open a link to a silo.</summary>

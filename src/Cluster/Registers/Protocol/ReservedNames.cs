@@ -12,6 +12,9 @@ internal static class ReservedNames
     /// <summary>Registers that list sagas.</summary>
     public const string SagaIndex = "cluster/saga-index/";
 
+    /// <summary>The list of schedules, and with a name after it each schedule. Users may have registers under any new prefix.</summary>
+    public const string Schedules = SagaIndex + "schedules/";
+
     /// <summary>What <see cref="Sagas"/> and <see cref="SagaIndex"/> begin with.</summary>
     public const string AllOfSagas = "cluster/saga";
 

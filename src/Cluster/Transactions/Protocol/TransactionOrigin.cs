@@ -11,6 +11,17 @@ namespace Cluster.Transactions.Protocol;
 internal sealed record TransactionOrigin(
     [property: Id(0)] TransactionId Id, [property: Id(1)] string Route, [property: Id(2)] string Client, [property: Id(3)] OwnerId? Owner)
 {
+    /// <summary>
+    /// Set for a transaction that is not retried. Older transactions wait for it instead of wounding it, until it has held a lock for this
+    /// long or is the youngest of a deadlock.
+    /// </summary>
+    [Id(4)]
+    public TimeSpan? LockTimeout { get; init; }
+
+    /// <summary>Whether older transactions wait a moment before they wound this attempt. See <see cref="Running.GracePolicy"/>.</summary>
+    [Id(5)]
+    public bool HasGrace { get; init; }
+
     public override string ToString() =>
         Owner is null ? $"transaction {Id.Name} ({Client})" : $"transaction {Id.Name} of {Owner.Name} ({Client})";
 }

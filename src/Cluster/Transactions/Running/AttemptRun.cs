@@ -38,35 +38,14 @@ internal sealed class AttemptRun<TResult>(
             failure = thrown;
         }
 
-        // If a call threw after writing, treat the code as failed even though it caught the exception. Nothing is committed, and the
-        // failure is meaningful only if the reads are still valid.
-        var (isCommitted, committing) = (false, runner.Admission.BeginMeasuring());
-        try
-        {
-            failure = attempt.Commit(await attempt.PrepareNonGrainAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
-            var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : default).ConfigureAwait(true);
-            isCommitted = failure is null && outcome.Outcome == TransactionOutcome.Committed;
-            if (failure is null && outcome.Cause == AbortCause.Requested)
-                cancellationToken.ThrowIfCancellationRequested();
-            return new AttemptEnd<TResult>(outcome.Outcome, outcome.Cause, result, failure);
-        }
-        finally
-        {
-            runner.Admission.EndMeasuring(committing);
-            await EndAsync(attempt, isCommitted).ConfigureAwait(true);
-        }
-    }
-
-    private static async ValueTask EndAsync(TransactionAttempt attempt, bool isCommitted)
-    {
-        foreach (var observer in attempt.NonGrain.Observers)
-            await observer.AttemptEndedAsync(isCommitted).ConfigureAwait(true);
+        var (outcome, reported) = await attempt.FinishAsync(failure, cancellationToken).ConfigureAwait(true);
+        return new AttemptEnd<TResult>(outcome.Outcome, outcome.Cause, result, reported);
     }
 
     private static async Task EndLateAsync(TransactionAttempt attempt, Task running)
     {
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await EndAsync(attempt, isCommitted: false).ConfigureAwait(false);
+        await attempt.NotifyEndAsync(isCommitted: false).ConfigureAwait(false);
     }
 
     private async Task<TResult> RunCodeAsync(TransactionAttempt attempt, CancellationToken over)
@@ -79,9 +58,7 @@ internal sealed class AttemptRun<TResult>(
         }
         finally
         {
-            scope.IsCodeRunning = false;
-            foreach (var observer in attempt.NonGrain.Observers)
-                observer.CodeEnded();
+            attempt.EndCode();
         }
     }
 }

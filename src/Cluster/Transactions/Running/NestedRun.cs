@@ -32,6 +32,9 @@ internal sealed class NestedRun
         }
     }
 
+    /// <summary>Whether the current async flow is in a nested run of the scope.</summary>
+    public static bool IsIn(TransactionScope scope) => Ambient.Value?._scope == scope;
+
     /// <summary>Records a write in all of the scope's nested runs that enclose the current async flow.</summary>
     public static void Wrote(TransactionScope scope)
     {

@@ -20,12 +20,11 @@ internal sealed class TransactionAttempt
     private bool _isPromisedOutside;
     private bool _isFailed;
 
-    public TransactionAttempt(TransactionRunner runner, TransactionContext context, TimeSpan now)
+    public TransactionAttempt(TransactionRunner runner, TransactionContext context, TimeSpan now, TimeSpan timeout)
     {
-        (_runner, _deadline) = (runner, now + context.Left);
+        (_runner, _deadline) = (runner, now + timeout);
         _record = new AttemptRecord(runner.Watch, context.Id);
-        _coordinator = new TransactionCoordinator(
-            context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = context.Left }, now);
+        _coordinator = new TransactionCoordinator(context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = timeout }, now);
         NonGrain = new NonGrainParticipants(
             context.Id.Name, () => new RegisterParticipant(runner.Registers, context.Id.ToPromise(), runner.Time), runner.Identity,
             runner.Time, runner.Logger);
@@ -50,13 +49,50 @@ internal sealed class TransactionAttempt
     /// <summary>Completes when the outcome is known, or when the coordinator reports it as unknown.</summary>
     public Task<OutcomeEffect> Outcome => _outcome.Task;
 
+    /// <summary>Records that the transaction's code has returned or thrown.</summary>
+    public void EndCode()
+    {
+        Scope.IsCodeRunning = false;
+        foreach (var observer in NonGrain.Observers)
+            observer.CodeEnded();
+    }
+
+    /// <summary>Commits after the code has ended. If the code threw, only validates its reads.</summary>
+    /// <returns>The outcome, and the exception from the code or from a participant.</returns>
+    public async Task<(OutcomeEffect Outcome, Exception? Failure)> FinishAsync(Exception? failure, CancellationToken cancellationToken)
+    {
+        // If a call threw after writing, treat the code as failed even though it caught the exception. Nothing is committed, and the
+        // failure is meaningful only if the reads are still valid.
+        var (isCommitted, committing) = (false, _runner.Admission.BeginMeasuring());
+        try
+        {
+            failure = Commit(await PrepareNonGrainAsync(failure ?? Scope.Refusal).ConfigureAwait(true));
+            var outcome = await Outcome.WaitAsync(failure is null ? cancellationToken : default).ConfigureAwait(true);
+            isCommitted = failure is null && outcome.Outcome == TransactionOutcome.Committed;
+            if (failure is null && outcome.Cause == AbortCause.Requested)
+                cancellationToken.ThrowIfCancellationRequested();
+            return (outcome, failure);
+        }
+        finally
+        {
+            _runner.Admission.EndMeasuring(committing);
+            await NotifyEndAsync(isCommitted).ConfigureAwait(true);
+        }
+    }
+
+    public async ValueTask NotifyEndAsync(bool isCommitted)
+    {
+        foreach (var observer in NonGrain.Observers)
+            await observer.AttemptEndedAsync(isCommitted).ConfigureAwait(true);
+    }
+
     /// <summary>Starts to commit the scope's work. After a failure, only validates the reads.</summary>
     /// <param name="failure">The exception that prevents the commit, or null.</param>
     /// <returns>
     /// The exception to report: the given one, or one detected here. Unawaited calls may still be pending, and one may have failed after
     /// the non-grain participants were asked to prepare.
     /// </returns>
-    public Exception? Commit(Exception? failure)
+    private Exception? Commit(Exception? failure)
     {
         var enlistments = Scope.Close();
         failure ??= Scope.Refusal;
@@ -89,7 +125,7 @@ internal sealed class TransactionAttempt
     /// Prepares the non-grain participants or, if the code threw, validates their reads. Aborts the attempt if any participant fails.
     /// </summary>
     /// <returns>The exception to report, from the code or from a participant that voted no.</returns>
-    public async Task<Exception?> PrepareNonGrainAsync(Exception? failure)
+    private async Task<Exception?> PrepareNonGrainAsync(Exception? failure)
     {
         if (NonGrain.IsEmpty)
             return failure;

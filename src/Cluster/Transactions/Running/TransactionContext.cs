@@ -12,6 +12,10 @@ internal sealed record TransactionContext(
     [property: Id(0)] TransactionOrigin Origin, [property: Id(1)] bool IsSnapshot, [property: Id(2)] bool IsReadOnly, [property: Id(
         3)] TimeSpan Left)
 {
+    /// <summary>Whether only methods with Orleans' <c>[Transaction]</c> join, as in a transaction that Orleans' API started.</summary>
+    [Id(4)]
+    public bool NeedsAttribute { get; init; }
+
     public TransactionId Id => Origin.Id;
 
     /// <summary>The key of Orleans' request context.</summary>

@@ -39,6 +39,7 @@ internal sealed class TransactionRunner : IDisposable
         (_time, _began, Logger) = (time, time.GetTimestamp(), logger);
         (Registers, Identity) = (registers, new ClusterIdentity(registers));
         Admission = registers.CreateAdmission(firstLimit: 256);
+        Grace = new GracePolicy(time);
         Decisions = new TransactionDecisions(registers);
         Watch = new CoordinatorWatch(grains, journal, time, logger);
         Messenger = new ParticipantMessenger(grains, local, links, logger) { OnReply = Receive, IsRunning = IsRunning };
@@ -52,6 +53,8 @@ internal sealed class TransactionRunner : IDisposable
 
     /// <summary>Queues new transactions. It times only their commits, because the rest is the user's code.</summary>
     public Admission Admission { get; }
+
+    public GracePolicy Grace { get; }
 
     public DeclaredCaller Declared { get; }
 
@@ -89,13 +92,19 @@ internal sealed class TransactionRunner : IDisposable
     {
         if (OrleansTransactions.IsActive && Interlocked.Exchange(ref _hasWarnedOfOrleans, 1) == 0)
             Logger.OrleansTransactionOutside();
+        var attempt = new TransactionAttempt(this, context, Now, context.Left);
+        Add(attempt);
+        return attempt;
+    }
+
+    /// <summary>Starts delivering responses and ticks to an attempt.</summary>
+    public void Add(TransactionAttempt attempt)
+    {
         if (WatchesCalls)
             Messenger.ResolveGateways();
-        var attempt = new TransactionAttempt(this, context, Now);
-        _attempts[context.Id] = attempt;
+        _attempts[attempt.Id] = attempt;
         if (Interlocked.Exchange(ref _isTicking, 1) == 0)
             _timer.Change(TickInterval, TickInterval);
-        return attempt;
     }
 
     /// <summary>Removes a finished attempt.</summary>

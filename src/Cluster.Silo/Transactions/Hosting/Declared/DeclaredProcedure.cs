@@ -60,7 +60,7 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
 
         public void Write<T>(DeclaredState<T> named, T value)
         {
-            var (item, bytes) = (ItemOf(named), TransactionalState<T>.Check(TypedValue.Write(serializer, value), named.Name));
+            var (item, bytes) = (ItemOf(named), ClusterTransactions.CheckSize(TypedValue.Write(serializer, value), named.Name));
             if (value is not null)
                 TypedValue.CheckUpdate<T>(serializer, state.Read(item), named.Name);
             state.Write(item, bytes);

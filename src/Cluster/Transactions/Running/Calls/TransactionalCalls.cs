@@ -18,6 +18,8 @@ internal static class TransactionalCalls
         // A one-way call has no response, so the coordinator would never learn of its participants.
         if (request is RequestBase { Options: var options } && (options & InvokeMethodOptions.OneWay) != 0)
             return false;
+        if (OrleansTransactions.Includes(request))
+            return true;
         var assembly = request.GetInterfaceType()?.Assembly.GetName().Name;
         return assembly is not null and not "Cluster" and not "Cluster.Silo" && !assembly.StartsWith("Orleans.", StringComparison.Ordinal);
     }

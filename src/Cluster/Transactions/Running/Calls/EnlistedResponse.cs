@@ -15,7 +15,19 @@ internal sealed class EnlistedResponse : Response
     [Id(1)]
     private Enlistments? _enlistments;
 
-    public static EnlistedResponse Wrap(Response inner, Enlistments enlistments) => new() { _inner = inner, _enlistments = enlistments };
+    [Id(2)]
+    private bool _showsException;
+
+    /// <param name="inner">The method's response.</param>
+    /// <param name="enlistments">The call's enlistments.</param>
+    /// <param name="silo">The name of this silo.</param>
+    /// <param name="showsException">True inside another response that hides the exception.</param>
+    public static EnlistedResponse Wrap(Response inner, Enlistments enlistments, string silo, bool showsException = false) =>
+        new() { _inner = inner, _enlistments = enlistments, Silo = silo, _showsException = showsException };
+
+    /// <summary>The silo that ran the call. Null from a silo of 0.4.0 or earlier, which accepts no calls over links.</summary>
+    [Id(3)]
+    public string? Silo { get; private set; }
 
     public Response Inner => _inner;
 
@@ -30,7 +42,7 @@ internal sealed class EnlistedResponse : Response
 
     public override Exception? Exception
     {
-        get => null;
+        get => _showsException ? _inner.Exception : null;
         set => _inner.Exception = value;
     }
 

@@ -1,4 +1,5 @@
 using Cluster.Locks;
+using Cluster.Transactions.Calling;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
@@ -10,6 +11,8 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
 {
     // Resolved lazily, because the runner calls grains, and filters are created before grains can be called.
     private readonly Lazy<TransactionRunner> _runner = new(services.GetRequiredService<TransactionRunner>);
+    private readonly IOrleansBridge? _bridge = services.GetService<IOrleansBridge>();
+    private readonly string _silo = services.GetRequiredService<ILocalParticipants>().Silo;
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
@@ -27,6 +30,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
         var scope = new TransactionScope(transaction, isRoot: false, late => _runner.Value.Abandon(transaction.Id, late));
         (TransactionScope.Current, Enumerations.Transaction) = (scope, null);
         LockOwner.Leave();
+        var isBridged = _bridge?.IsJoined(context.Request) == true;
         Response response;
         try
         {
@@ -40,7 +44,9 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
             response = Response.FromException(failure);
         }
 
-        context.Response = EnlistedResponse.Wrap(response, scope.Close());
+        context.Response = isBridged
+            ? _bridge!.Enlist(response, scope.Close(), _silo)
+            : EnlistedResponse.Wrap(response, scope.Close(), _silo);
     }
 
     /// <summary>Clears the ambient transaction and lock owner that an unrelated call has inherited.</summary>

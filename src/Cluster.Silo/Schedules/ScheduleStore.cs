@@ -1,0 +1,73 @@
+using Cluster.Registers;
+using Cluster.Registers.Protocol;
+using Cluster.Schedules;
+
+namespace Cluster.Silo.Schedules;
+
+/// <summary>Keeps each schedule in a register, and their names in another.</summary>
+internal sealed class ScheduleStore(ClusterClient cluster, TimeProvider time)
+{
+    private const int MaxSchedules = 500;
+
+    private Register<string[]> Names => cluster.Registers.GetReserved<string[]>(ReservedNames.Schedules);
+
+    public async Task<string[]> ListNamesAsync(CancellationToken cancellationToken) =>
+        (await Names.ReadAsync(cancellationToken: cancellationToken)).Value ?? [];
+
+    public async Task<List<ScheduleRecord>> ListAsync(CancellationToken cancellationToken)
+    {
+        var names = Array.ConvertAll(await ListNamesAsync(cancellationToken), name => Of(name).Name);
+        var records = await cluster.Registers.ReadReservedAsync<ScheduleRecord>(names, cancellationToken);
+        return [.. names.Order(StringComparer.Ordinal).Select(name => records[name].Value).OfType<ScheduleRecord>()];
+    }
+
+    public Task SetAsync(ScheduleDefinition definition, string folder, CancellationToken token) => cluster.Transactions.RunAsync(
+        async transaction =>
+        {
+            var register = Of(definition.Name);
+            if ((await transaction.ReadAsync(register)).Value is { } record)
+            {
+                transaction.Write(register, record.Redefine(definition, folder, time.GetUtcNow()));
+                return;
+            }
+
+            var names = (await transaction.ReadAsync(Names)).Value ?? [];
+            if (names.Length >= MaxSchedules)
+                throw new ArgumentException($"A cluster can have {MaxSchedules} schedules. Delete some, or combine them in a saga.");
+            transaction.Write(Names, [.. names, definition.Name]);
+            transaction.Write(register, new ScheduleRecord(definition, folder, time.GetUtcNow()));
+        },
+        cancellationToken: token);
+
+    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken) => cluster.Transactions.RunAsync(
+        async transaction =>
+        {
+            var names = (await transaction.ReadAsync(Names)).Value ?? [];
+            if (!names.Contains(name))
+                return false;
+            transaction.Write(Names, [.. names.Where(other => other != name)]);
+            transaction.Delete(Of(name));
+            return true;
+        },
+        cancellationToken: cancellationToken);
+
+    /// <summary>Changes a record by compare-and-set. Returns the new record, or null if there is no such schedule.</summary>
+    public async Task<ScheduleRecord?> UpdateAsync(
+        string name, Func<ScheduleRecord, ScheduleRecord> change, CancellationToken cancellationToken)
+    {
+        var register = Of(name);
+        while (await register.ReadAsync(cancellationToken: cancellationToken) is { Value: { } record } read)
+        {
+            var changed = change(record);
+            if (ReferenceEquals(changed, record))
+                return record;
+            if ((await register.CompareAndSetAsync(read.Version, changed, cancellationToken: cancellationToken)).Succeeded)
+                return changed;
+        }
+
+        return null;
+    }
+
+    private Register<ScheduleRecord> Of(string name) =>
+        cluster.Registers.GetReserved<ScheduleRecord>(ReservedNames.Schedules + ScheduledWork.CheckName(name));
+}

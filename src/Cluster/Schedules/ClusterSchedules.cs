@@ -1,0 +1,60 @@
+namespace Cluster.Schedules;
+
+/// <summary>
+/// Manages schedules, which start a saga or run a SQL statement at the ticks of a cron expression. The silos run each tick once, whichever
+/// of them crash.
+/// <code>
+/// await cluster.Schedules.SetAsync(new("nightly", "0 2 * * *") { TimeZone = "Europe/Berlin", Sql = "OPTIMIZE sales" });
+/// </code>
+/// </summary>
+public sealed class ClusterSchedules
+{
+    private readonly IGrainFactory _grains;
+
+    internal ClusterSchedules(IGrainFactory grains) => _grains = grains;
+
+    private ISchedulerGrain Scheduler => _grains.GetGrain<ISchedulerGrain>(0);
+
+    /// <summary>Creates a schedule, or replaces its definition. A paused schedule stays paused, and started runs do not change.</summary>
+    /// <exception cref="ArgumentException">The definition is not valid, or the cluster has 500 schedules.</exception>
+    /// <exception cref="AccessDeniedException">The silos have access rules, and this program is not a developer.</exception>
+    public Task SetAsync(ScheduleDefinition definition, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(definition);
+        return Scheduler.SetAsync(definition, Environment.CurrentDirectory, cancellationToken);
+    }
+
+    /// <summary>Lists the schedules by name.</summary>
+    public async Task<IReadOnlyList<ScheduleStatus>> ListAsync(CancellationToken cancellationToken = default) =>
+        await Scheduler.ListAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Pauses a schedule. Runs in progress continue. Ticks during the pause never run, and do not count as missed.</summary>
+    /// <exception cref="ArgumentException">There is no such schedule.</exception>
+    public Task PauseAsync(string name, CancellationToken cancellationToken = default) =>
+        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: true, cancellationToken));
+
+    /// <summary>Resumes a paused schedule with its next tick.</summary>
+    /// <exception cref="ArgumentException">There is no such schedule.</exception>
+    public Task ResumeAsync(string name, CancellationToken cancellationToken = default) =>
+        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: false, cancellationToken));
+
+    /// <summary>Adds a run now, also to a paused schedule. It waits for earlier runs unless the schedule allows overlaps.</summary>
+    /// <exception cref="ArgumentException">There is no such schedule.</exception>
+    /// <exception cref="ClusterException">A hundred runs of the schedule have not ended.</exception>
+    public async Task<ScheduleRun> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
+        await Scheduler.TriggerAsync(name, Guid.NewGuid().ToString("N")[..12], cancellationToken).ConfigureAwait(false)
+        ?? throw Unknown(name);
+
+    /// <summary>Deletes a schedule. Runs in progress continue.</summary>
+    /// <exception cref="ArgumentException">There is no such schedule.</exception>
+    public Task DeleteAsync(string name, CancellationToken cancellationToken = default) =>
+        RequireAsync(name, Scheduler.DeleteAsync(name, cancellationToken));
+
+    private static async Task RequireAsync(string name, Task<bool> existed)
+    {
+        if (!await existed.ConfigureAwait(false))
+            throw Unknown(name);
+    }
+
+    private static ArgumentException Unknown(string name) => new($"There is no schedule '{name}'. 'cluster schedule list' shows them.");
+}

@@ -1,0 +1,13 @@
+namespace Cluster.Schedules;
+
+/// <summary>A schedule and its recent runs.</summary>
+/// <param name="Definition">What the schedule does, and when.</param>
+/// <param name="IsPaused">Whether the schedule is paused.</param>
+/// <param name="NextAt">The next tick. Null while the schedule is paused.</param>
+/// <param name="Runs">The runs that have not ended and the last 20 others, the newest first.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Schedules.ScheduleStatus")]
+public sealed record ScheduleStatus(
+    [property: Id(0)] ScheduleDefinition Definition,
+    [property: Id(1)] bool IsPaused,
+    [property: Id(2)] DateTimeOffset? NextAt,
+    [property: Id(3)] IReadOnlyList<ScheduleRun> Runs);

@@ -1,0 +1,34 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Playwright;
+
+namespace Cluster.Browser;
+
+[Collection(ClusterCollection.Name)]
+public sealed class SchedulesPageTests(RunningCluster cluster, Chromium chromium)
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [LongFact]
+    public async Task Schedule_IsPausedAndTriggered_AndShowsWhyItsRunFailed()
+    {
+        await cluster.HealthyAsync();
+        using var host = await cluster.ConnectAsync();
+        var schedules = host.Services.GetRequiredService<ClusterClient>().Schedules;
+        await schedules.SetAsync(
+            new("leap-day", "0 2 29 2 *") { TimeZone = "Europe/Berlin", Sql = "DELETE FROM no_orders WHERE note = '<b>old</b>'" }, Cancel);
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/schedules");
+        var card = tab.Page.Locator("[data-schedule='leap-day']");
+        await Expect(card).ToContainTextAsync("-02-29 01:00:00 UTC");
+
+        await card.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
+        await card.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
+
+        await Expect(card.GetByRole(AriaRole.Button, new() { Name = "Resume" })).ToBeVisibleAsync();
+        await Expect(card.Locator("tbody")).ToContainTextAsync("Failed");
+        await Expect(card.Locator("tbody")).ToContainTextAsync("no_orders");
+        await Expect(card).ToContainTextAsync("'<b>old</b>'");
+        await tab.ShootBothWidthsAsync("schedules");
+        await schedules.DeleteAsync("leap-day", Cancel);
+    }
+}

@@ -1,0 +1,84 @@
+using Cluster.Tests.Security;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Tests.Hosting;
+
+public sealed class RegisterConfigurationTests : IAsyncDisposable
+{
+    private readonly EmbeddedCluster _cluster = new();
+    private readonly CollectedLog _log = new();
+    private ClusterClient _writer = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [LongFact]
+    public async Task Options_FollowTheRegisters_ThroughABadValueAndAnOutage()
+    {
+        var silo = await _cluster.StartSiloAsync("silo-1");
+        _writer = await _cluster.StartClientAsync();
+        await Task.WhenAll(WriteAsync("Shop/Discount", 0.25), WriteAsync("shop/name", "Ada's"), WriteAsync("Shop/Sizes", new int[2]));
+        var host = await _cluster.StartHostAsync(builder =>
+        {
+            builder.Configuration["Shop:Name"] = "from the file";
+            builder.Configuration["Cluster:Registers:Timeout"] = "00:00:01";
+            builder.Logging.AddProvider(_log);
+            builder.Services.AddCluster(builder.Configuration).Configure<Shop>(builder.Configuration.GetSection("Shop"));
+            builder.AddClusterConfiguration("config/");
+            Assert.Equal("from the file", builder.Configuration["Shop:Name"]);
+        });
+        var shop = host.Services.GetRequiredService<IOptionsMonitor<Shop>>();
+        Assert.Equal((0.25, "Ada's"), (shop.CurrentValue.Discount, shop.CurrentValue.Name));
+        await LoggedAsync("shop:name was read before");
+        await LoggedAsync("'config/Shop/Sizes' is left out");
+
+        await _writer.Registers.Get<string>("config/shop/name").DeleteAsync(cancellationToken: Token);
+        await Eventually.TrueAsync(() => shop.CurrentValue.Name == "from the file", "the deletion has arrived");
+        await WriteAsync("Shop/Stock", "many");
+        await LoggedAsync("failed to take it over");
+        await WriteAsync("Shop/Stock", "3");
+        await Eventually.TrueAsync(() => host.Services.GetRequiredService<IConfiguration>()["Shop:Stock"] == "3", "the repair has arrived");
+
+        await _cluster.StopAsync(silo);
+        await LoggedAsync("keeps its last values");
+        Assert.Equal((0.25, 3), (shop.CurrentValue.Discount, shop.CurrentValue.Stock));
+        await _cluster.StartSiloAsync("silo-1");
+        _writer = await _cluster.StartClientAsync();
+        await WriteAsync("Shop/Discount", 0.5);
+        await Eventually.TrueAsync(() => shop.CurrentValue.Discount == 0.5, "changes arrive again");
+    }
+
+    [LongFact]
+    public async Task ConnectedClient_GivesTheValuesAtOnce_AndLaterChanges()
+    {
+        await _cluster.StartSiloAsync("silo-1");
+        _writer = await _cluster.StartClientAsync();
+        await WriteAsync("Mode", "blue");
+        using var configuration = new ConfigurationManager();
+
+        configuration.AddClusterRegisters(_writer, "config/");
+        Assert.Equal("blue", configuration["mode"]);
+        configuration.Sources.Insert(0, new Microsoft.Extensions.Configuration.Memory.MemoryConfigurationSource());
+        await WriteAsync("Mode", "green");
+
+        await Eventually.TrueAsync(() => configuration["mode"] == "green", "the change has arrived");
+    }
+
+    private Task WriteAsync<T>(string key, T value) => _writer.Registers.Get<T>($"config/{key}").WriteAsync(value).AsTask();
+
+    private Task LoggedAsync(string text) =>
+        Eventually.TrueAsync(() => _log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)), $"the log says: {text}");
+
+    private sealed class Shop
+    {
+        public double Discount { get; set; }
+
+        public string Name { get; set; } = "";
+
+        public int Stock { get; set; }
+    }
+}
