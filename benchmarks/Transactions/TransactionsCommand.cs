@@ -38,8 +38,8 @@ internal static class TransactionsCommand
         };
         var kinds = new Option<string>("--kinds")
         {
-            Description = "Which kinds of Cluster's transactions: calls, declared.",
-            DefaultValueFactory = _ => "calls,declared",
+            Description = "Which kinds of Cluster's transactions: calls, declared, attributes (Orleans' API).",
+            DefaultValueFactory = _ => "calls,declared,attributes",
         };
         var variants = new Option<bool>("--variants")
         {
@@ -94,9 +94,18 @@ internal static class TransactionsCommand
             if (kinds.Contains("declared"))
                 contenders.Add(ClusterTransfers.CreateDeclared("Cluster, the same declared", cluster, opens: !kinds.Contains("calls")));
 
+            if (kinds.Contains("attributes"))
+            {
+                var registers = folder.CreateSubdirectory("registers").FullName;
+                contenders.Add(
+                    await StartOrleansAsync("Cluster, [Transaction]", OrleansSiloCommand.OnCluster, registers, owned, cancellationToken));
+            }
+
             if (variants)
             {
-                contenders.Add(ClusterTransfers.Create("Cluster, accounts in any order", cluster, isOrdered: false));
+                var unordered = ClusterTransfers.Create("Cluster, accounts in any order", cluster, isOrdered: false);
+                var areOpen = kinds.Contains("calls") || kinds.Contains("declared");
+                contenders.Add(areOpen ? unordered with { Open = _ => Task.CompletedTask } : unordered);
                 contenders.Add(ClusterTransfers.Create(
                     "Cluster, without the journal",
                     await StartAsync(

@@ -11,6 +11,9 @@ internal static class OrleansSiloCommand
     public const string Name = "orleans-silo";
     public const string Storage = "accounts";
 
+    /// <summary>In place of a storage: the same grains run on Cluster's engine. The connection is the folder of the registers.</summary>
+    public const string OnCluster = "cluster";
+
     public static Command Create()
     {
         var port = new Argument<int>("PORT");
@@ -26,12 +29,12 @@ internal static class OrleansSiloCommand
         command.SetAction(async (arguments, cancellationToken) =>
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.Configuration["Orleans:Name"] = $"silo-{arguments.GetValue(port)}";
             builder.UseOrleans(silo =>
             {
                 silo.UseLocalhostClustering(
                     arguments.GetValue(port), arguments.GetValue(gateway), new IPEndPoint(IPAddress.Loopback, arguments.GetValue(primary)),
                     OrleansSilos.Id, OrleansSilos.Id);
-                silo.UseTransactions();
                 Store(silo, arguments.GetRequiredValue(storage), arguments.GetRequiredValue(connection));
             });
             await builder.Build().RunAsync(cancellationToken);
@@ -41,8 +44,13 @@ internal static class OrleansSiloCommand
 
     private static void Store(ISiloBuilder silo, string storage, string connection)
     {
+        if (storage != OnCluster)
+            silo.UseTransactions();
+
         _ = storage switch
         {
+            OnCluster => silo.AddMemoryGrainStorage(Storage).AddMemoryGrainStorageAsDefault().AddCluster().UseClusterTransactions()
+                .AddClusterRegisters(options => options.Folder = connection),
             "memory" => silo.AddMemoryGrainStorage(Storage),
             "redis" => silo.AddRedisGrainStorage(Storage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
             "postgres" =>

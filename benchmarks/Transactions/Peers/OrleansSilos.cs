@@ -6,19 +6,20 @@ using Orleans.Transactions;
 
 namespace Cluster.Benchmarks.Transactions.Peers;
 
-/// <summary>Two silo processes that run Orleans.Transactions on a given storage provider, and their client.</summary>
+/// <summary>Two silo processes that run Orleans' transaction API on a storage provider or on Cluster's engine, and their client.</summary>
 internal sealed class OrleansSilos : IAsyncDisposable
 {
     public const string Id = "peer";
 
     private readonly List<ServerProcess> _silos = [];
     private IHost? _client;
+    private bool _isOnCluster;
 
     public IEnumerable<int> ProcessIds => _silos.Select(silo => silo.Id);
 
     public static async Task<OrleansSilos> StartAsync(string storage, string connection, CancellationToken cancellationToken)
     {
-        var silos = new OrleansSilos();
+        var silos = new OrleansSilos { _isOnCluster = storage == OrleansSiloCommand.OnCluster };
         var ports = FreePorts.Take(4);
         for (var silo = 0; silo < 2; silo++)
         {
@@ -35,7 +36,7 @@ internal sealed class OrleansSilos : IAsyncDisposable
         builder.UseOrleansClient(client =>
         {
             client.UseLocalhostClustering(ports[2..], Id, Id);
-            client.UseTransactions();
+            _ = silos._isOnCluster ? client.UseClusterTransactions() : client.UseTransactions();
         });
         silos._client = builder.Build();
         await silos._client.StartAsync(cancellationToken);
@@ -70,7 +71,9 @@ internal sealed class OrleansSilos : IAsyncDisposable
                     .Sum())
         {
             // The timers of a transaction still fire after it has ended. The ping timer fires last.
-            LateWork = new TransactionalStateOptions().RemoteTransactionPingFrequency + TimeSpan.FromSeconds(1),
+            LateWork = _isOnCluster
+                ? TransferContender.LeastLateWork
+                : new TransactionalStateOptions().RemoteTransactionPingFrequency + TimeSpan.FromSeconds(1),
         };
     }
 
