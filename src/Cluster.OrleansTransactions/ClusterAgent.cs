@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Cluster.Transactions;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Running;
@@ -18,7 +17,6 @@ internal sealed class ClusterAgent(IServiceProvider services, IOptions<Transacti
 {
     // Resolved lazily, because the agent is created with the first request of a [Transaction] method, which may be on a link's thread.
     private readonly Lazy<TransactionRunner> _runner = new(services.GetRequiredService<TransactionRunner>);
-    private readonly ConcurrentDictionary<Guid, TransactionAttempt> _running = new();
 
     /// <summary>This method must not be async: Orleans runs the code in the caller's context, which has to keep the scope.</summary>
     public Task<TransactionInfo> StartTransaction(bool readOnly, TimeSpan timeout)
@@ -35,22 +33,14 @@ internal sealed class ClusterAgent(IServiceProvider services, IOptions<Transacti
     public async Task<(TransactionalStatus Status, Exception? exception)> Resolve(TransactionInfo transactionInfo)
     {
         var attempt = EndCode(transactionInfo);
-        try
-        {
-            var (outcome, failure) = await attempt.FinishAsync(OrleansBridge.FindForeign(transactionInfo), CancellationToken.None)
-                .ConfigureAwait(true);
-            return failure is null ? StatusOf(outcome, attempt.Id.Name) : (TransactionalStatus.CommitFailure, failure);
-        }
-        finally
-        {
-            _runner.Value.Admission.Leave();
-        }
+        var (outcome, failure) = await attempt.FinishAsync(OrleansBridge.FindForeign(transactionInfo), CancellationToken.None)
+            .ConfigureAwait(true);
+        return failure is null ? StatusOf(outcome, attempt.Id.Name) : (TransactionalStatus.CommitFailure, failure);
     }
 
     public async Task Abort(TransactionInfo transactionInfo)
     {
         var attempt = EndCode(transactionInfo);
-        _runner.Value.Admission.Leave();
         attempt.Abort(AbortCause.Requested);
         await attempt.NotifyEndAsync(isCommitted: false).ConfigureAwait(true);
     }
@@ -75,7 +65,7 @@ internal sealed class ClusterAgent(IServiceProvider services, IOptions<Transacti
         return (status, new TransactionAbortedException(message, ClusterTransactions.Public(end.Cause)));
     }
 
-    private async Task<TransactionInfo> AdmitAsync(TransactionRunner runner, TransactionAttempt attempt, TimeSpan timeout)
+    private static async Task<TransactionInfo> AdmitAsync(TransactionRunner runner, TransactionAttempt attempt, TimeSpan timeout)
     {
         if (!await runner.Admission.EnterAsync(timeout, CancellationToken.None).ConfigureAwait(true))
             throw new OrleansStartTransactionFailedException(ClusterTransactions.NotAdmitted());
@@ -89,16 +79,16 @@ internal sealed class ClusterAgent(IServiceProvider services, IOptions<Transacti
             throw;
         }
 
-        var info = OrleansBridge.InfoOf(attempt.Scope.Context);
-        _running[info.TransactionId] = attempt;
+        // Orleans neither resolves nor aborts a transaction whose exception it cannot serialize. The deadline then ends the attempt.
+        attempt.Outcome.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(runner.Admission.Leave);
         attempt.Scope.IsCodeRunning = true;
-        return info;
+        return OrleansBridge.InfoOf(attempt.Scope.Context);
     }
 
-    private TransactionAttempt EndCode(TransactionInfo info)
+    private static TransactionAttempt EndCode(TransactionInfo info)
     {
-        if (!_running.TryRemove(info.TransactionId, out var attempt))
-            throw new InvalidOperationException($"Transaction {info.Id} was not started in this process, or has already ended.");
+        if (TransactionScope.Current?.Attempt is not { } attempt || OrleansBridge.GuidOf(attempt.Id) != info.TransactionId)
+            throw new InvalidOperationException($"Transaction {info.Id} must be ended by the method that started it.");
         attempt.EndCode();
         return attempt;
     }

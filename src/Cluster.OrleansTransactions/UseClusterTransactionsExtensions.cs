@@ -1,6 +1,5 @@
 using Cluster;
 using Cluster.OrleansTransactions;
-using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -26,7 +25,7 @@ public static class UseClusterTransactionsExtensions
             return builder;
 
         builder.UseTransactions();
-        ReplaceEngine(services, isSilo: true);
+        ReplaceEngine(services);
         services.AddSection<OrleansTransactionsOptions>(builder.Configuration, OrleansTransactionsOptions.SectionName);
         services.RemoveAll<ITransactionalStateFactory>().AddSingleton<ITransactionalStateFactory, StateFactory>();
         services.RemoveAll<ITransactionCommitterFactory>().AddSingleton<ITransactionCommitterFactory, StateFactory>();
@@ -43,30 +42,19 @@ public static class UseClusterTransactionsExtensions
 
         builder.Services.AddCluster(builder.Configuration);
         builder.UseTransactions();
-        ReplaceEngine(builder.Services, isSilo: false);
+        ReplaceEngine(builder.Services);
         return builder;
     }
 
     private static bool Has<TService>(IServiceCollection services) => services.Any(service => service.ServiceType == typeof(TService));
 
-    private static void ReplaceEngine(IServiceCollection services, bool isSilo)
+    private static void ReplaceEngine(IServiceCollection services)
     {
         var orleansClient = services.Last(service => service.ServiceType == typeof(ITransactionClient)).ImplementationType!;
         services.RemoveAll<ITransactionAgent>().AddSingleton<ITransactionAgent, ClusterAgent>();
         services.RemoveAll<ITransactionClient>().AddSingleton<ITransactionClient>(provider =>
             new JoiningClient((ITransactionClient)ActivatorUtilities.CreateInstance(provider, orleansClient)));
         services.AddSingleton<IOrleansBridge, OrleansBridge>();
-        services.AddSingleton<IConfigurationValidator>(new Validator(services, isSilo));
-    }
-
-    private sealed class Validator(IServiceCollection services, bool isSilo) : IConfigurationValidator
-    {
-        public void ValidateConfiguration()
-        {
-            if (isSilo && !Has<IGrainParticipants>(services))
-                throw new ClusterException("UseClusterTransactions() needs Cluster in the silo. Call silo.AddCluster() too.");
-            if (services.Last(service => service.ServiceType == typeof(ITransactionAgent)).ImplementationType != typeof(ClusterAgent))
-                throw new ClusterException("UseClusterTransactions() takes the place of UseTransactions(). Remove the call of the latter.");
-        }
+        services.AddSingleton<IConfigurationValidator>(provider => new SetupValidator(services, provider));
     }
 }

@@ -50,9 +50,9 @@ internal sealed class ClusterState<T>(StateItem<T> item, StateMover<T> mover) : 
 
     private async Task<TResult> RunAsync<TResult>(Func<T, TResult> function, TransactionId transaction, bool isExclusive, bool writes)
     {
-        await mover.EnsureImportedAsync().ConfigureAwait(true);
         try
         {
+            await mover.EnsureImportedAsync().ConfigureAwait(true);
             var read = isExclusive
                 ? await item.Items.LockAsync(item.Name).ConfigureAwait(true)
                 : await item.Items.OperateAsync(item.Name, Access.Read, null).ConfigureAwait(true);

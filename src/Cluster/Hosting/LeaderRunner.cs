@@ -24,7 +24,7 @@ internal sealed class LeaderRunner<TService>(
             {
                 await RunAsync(leadership, term.Token).ConfigureAwait(false);
             }
-            catch (Exception end) when (end is OperationCanceledException or LeaseLostException && term.IsCancellationRequested)
+            catch (OperationCanceledException) when (term.IsCancellationRequested)
             {
                 // This is how a service ends with its term.
             }
@@ -43,18 +43,17 @@ internal sealed class LeaderRunner<TService>(
         using var service = ActivatorUtilities.CreateInstance<TService>(scope.ServiceProvider);
         await service.StartAsync(term).ConfigureAwait(false);
         var running = service.ExecuteTask ?? Task.CompletedTask;
+        await running.WaitAsync(term).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (running.IsCompletedSuccessfully)
+            await Task.Delay(Timeout.Infinite, term).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
-            await running.WaitAsync(term).ConfigureAwait(false);
-            await Task.Delay(Timeout.Infinite, term).ConfigureAwait(false);
+            await running.ConfigureAwait(false);
         }
         catch (LeaseLostException) when (!leadership.IsLeader)
         {
-            // The service has noticed the loss before the token was canceled.
-        }
-        finally
-        {
-            await service.StopAsync(CancellationToken.None).ConfigureAwait(false);
+            // The service may notice the loss before its token is canceled.
         }
     }
 }

@@ -38,6 +38,13 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
         return base.TryGet(key, out value);
     }
 
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+    {
+        if (!_loaded.Task.IsCompleted && parentPath is not null)
+            _readEarly[parentPath] = true;
+        return base.GetChildKeys(earlierKeys, parentPath);
+    }
+
     public void Follow(ClusterRegisters registers, TimeProvider time, ILogger logger) =>
         _ = Task.Run(() => FollowAsync(registers, time, logger, _stopping.Token));
 
@@ -113,6 +120,12 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
         }
     }
 
+    /// <summary>Logging reads its section early, and again after each reload.</summary>
+    private bool WasReadEarly(string key) => !key.StartsWith("Logging:", StringComparison.OrdinalIgnoreCase) && IsInReadSection(key);
+
+    private bool IsInReadSection(string? key) =>
+        key is not null && (_readEarly.ContainsKey(key) || IsInReadSection(ConfigurationPath.GetParentPath(key)));
+
     private void Report(ILogger logger, string problem)
     {
         if (Interlocked.Exchange(ref _problem, problem) is null)
@@ -126,7 +139,7 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
             data[name[_prefix.Length..].TrimStart('/').Replace('/', ':')] = value;
         var isSame = data.Count == Data.Count && data.All(Data.Contains);
         Data = data;
-        if (!_loaded.Task.IsCompleted && data.Keys.Where(_readEarly.ContainsKey).ToList() is [_, ..] early)
+        if (!_loaded.Task.IsCompleted && data.Keys.Where(WasReadEarly).ToList() is [_, ..] early)
             logger.ReadTooEarly(string.Join(", ", early));
         try
         {

@@ -24,7 +24,7 @@ public sealed partial class ConfigurationTests
 
     /// <summary>The options classes in the referenced assemblies, found by their constant <c>SectionName</c>.</summary>
     private static readonly Dictionary<Type, string> Sections =
-        new[] { typeof(ClusterClientOptions), typeof(ClusterSiloOptions), typeof(PostgresRecoveryOptions), typeof(OrleansTransactionsOptions) }
+        new[] { typeof(ClusterClient), typeof(ClusterSiloOptions), typeof(PostgresRecoveryOptions), typeof(OrleansTransactionsOptions) }
             .SelectMany(type => type.Assembly.GetTypes())
             .Select(type => type.GetField("SectionName"))
             .OfType<FieldInfo>()

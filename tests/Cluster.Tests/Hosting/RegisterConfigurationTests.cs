@@ -29,11 +29,11 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
             builder.Logging.AddProvider(_log);
             builder.Services.AddCluster(builder.Configuration).Configure<Shop>(builder.Configuration.GetSection("Shop"));
             builder.AddClusterConfiguration("config/");
-            Assert.Equal("from the file", builder.Configuration["Shop:Name"]);
+            Assert.Equal("from the file", builder.Configuration.GetSection("Shop").Get<Shop>()!.Name);
         });
         var shop = host.Services.GetRequiredService<IOptionsMonitor<Shop>>();
         Assert.Equal((0.25, "Ada's"), (shop.CurrentValue.Discount, shop.CurrentValue.Name));
-        await LoggedAsync("shop:name was read before");
+        await LoggedAsync("Shop:Discount, shop:name was read before");
         await LoggedAsync("'config/Shop/Sizes' is left out");
 
         await _writer.Registers.Get<string>("config/shop/name").DeleteAsync(cancellationToken: Token);

@@ -104,6 +104,15 @@ public sealed class EngineSwitchTests : IAsyncDisposable
         Assert.Contains("takes the place of UseTransactions()", refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Silo_WithARandomName_DoesNotStart()
+    {
+        var refusal = await Assert.ThrowsAsync<ClusterException>(
+            () => _cluster.StartSiloAsync("Silo_0a1b2", silo => silo.UseClusterTransactions()));
+
+        Assert.Contains("Set Orleans:Name", refusal.Message, StringComparison.Ordinal);
+    }
+
     private IPurse Of(string name) => _silo!.Services.GetRequiredService<IGrainFactory>().GetGrain<IPurse>(name);
 
     private async Task AssertCoinsAsync(int ada, int bob) => Assert.Equal((ada, bob), (await Ada.ReadAsync(), await Bob.ReadAsync()));

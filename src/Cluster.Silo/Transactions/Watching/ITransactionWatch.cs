@@ -41,4 +41,8 @@ internal interface ITransactionWatch : IGrainService
     /// <summary>Delivers notices from another silo's participants. Delivery is best effort.</summary>
     [Alias("Tell"), OneWay]
     Task NotifyAsync(ParticipantCall[] calls);
+
+    /// <summary>Delivers participants' responses to a silo that is stopping. Orleans no longer finds its observers.</summary>
+    [Alias("Answer"), OneWay]
+    Task ReceiveAsync(ParticipantAnswer[] answers);
 }

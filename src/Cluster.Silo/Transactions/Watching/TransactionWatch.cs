@@ -2,6 +2,7 @@ using Cluster.Silo.Transactions.Hosting;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Transactions;
 using Cluster.Transactions.Calling;
+using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -48,4 +49,7 @@ internal sealed class TransactionWatch(
         Task.Run(() => _undecided.Value.ListOrphanedAsync(age, silos.ToHashSet()));
 
     public Task NotifyAsync(ParticipantCall[] calls) => Task.Run(() => _notices.Value.Deliver(calls));
+
+    public Task ReceiveAsync(ParticipantAnswer[] answers) =>
+        Task.Run(() => services.GetRequiredService<TransactionRunner>().Messenger.Receive(answers));
 }

@@ -30,6 +30,7 @@ internal sealed class TransactionAttempt
             runner.Time, runner.Logger);
         Scope = new TransactionScope(context, isRoot: true, late => runner.Abandon(context.Id, late))
         {
+            Attempt = this,
             NonGrain = NonGrain,
             Clock = runner.WatchesCalls ? () => runner.Now : null,
         };

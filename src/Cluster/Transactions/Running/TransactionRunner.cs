@@ -120,6 +120,10 @@ internal sealed class TransactionRunner : IDisposable
     public void Dispose()
     {
         _timer.Dispose();
+
+        // Without ticks, no deadline would pass. Orleans waits for grains that run a transaction before it disposes them.
+        foreach (var (_, attempt) in _attempts)
+            HostWork.Run(attempt, static pending => pending.Tick(TimeSpan.MaxValue / 2));
         Watch.Dispose();
         Declared.Dispose();
     }

@@ -38,6 +38,9 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     /// <summary>Whether the current code belongs to the transaction, and is not background work that it has left behind.</summary>
     public bool IsActive => IsCodeRunning || IsOpen;
 
+    /// <summary>The attempt. Null except in the root scope.</summary>
+    public TransactionAttempt? Attempt { get; init; }
+
     /// <summary>The non-grain participants. Null except in the root scope.</summary>
     public NonGrainParticipants? NonGrain { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
+using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
 using Microsoft.Extensions.Logging;
@@ -23,9 +24,14 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
     private readonly Lazy<TransactionRunner> _runner;
     private readonly Links _links;
     private readonly string _silo;
+    private readonly IClusterMembershipService _membership;
+    private readonly ITransactionWatchClient _silos;
 
-    public PeerSender(IGrainFactory grains, Lazy<TransactionRunner> runner, Links links, ILocalSiloDetails silo, ILogger<PeerSender> logger)
+    public PeerSender(
+        IGrainFactory grains, Lazy<TransactionRunner> runner, Links links, ILocalSiloDetails silo, IClusterMembershipService membership,
+        ITransactionWatchClient silos, ILogger<PeerSender> logger)
     {
+        (_membership, _silos) = (membership, silos);
         (_grains, _runner, _links, _silo) = (grains, runner, links, silo.Name);
         _answers = new(Departure.AfterPass, SendAnswers, (answers, failure) => logger.WorkFailed(failure, answers.Length));
         _calls = new(Departure.AfterPass, SendCalls, (calls, failure) => logger.WorkFailed(failure, calls.Length));
@@ -61,10 +67,17 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
         foreach (var group in all.GroupBy(item => item.Route, item => item.Answer))
         {
             var (peer, answers) = (PeerAt(group.Key), group.ToArray());
-            if (!_links.TryNotify(peer.Back, LinkKind.ParticipantAnswers, answers))
-                peer.Observer.ReceiveAsync(answers).Ignore();
+            if (_links.TryNotify(peer.Back, LinkKind.ParticipantAnswers, answers))
+                continue;
+            (FindStopping(group.Key) is { } silo ? _silos.On(silo).ReceiveAsync(answers) : peer.Observer.ReceiveAsync(answers)).Ignore();
         }
     }
+
+    /// <summary>A stopping silo still finishes the transactions that its grains have started. Its route contains its address.</summary>
+    private SiloAddress? FindStopping(string route) => _membership.CurrentSnapshot.Members.Values
+        .Where(member => member.Status is SiloStatus.ShuttingDown or SiloStatus.Stopping)
+        .Select(member => member.SiloAddress)
+        .FirstOrDefault(silo => route.Contains(silo.ToParsableString(), StringComparison.Ordinal));
 
     private void SendCalls((string Route, ParticipantCall Call)[] all)
     {
