@@ -1,6 +1,8 @@
 using Cluster.Tests.Transactions;
 using Cluster.Transactions;
+using Cluster.Transactions.Postgres;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 using Orleans.Configuration;
 using Orleans.Transactions;
 
@@ -172,6 +174,35 @@ public sealed class OrleansApiTests(PurseCluster cluster) : IClassFixture<PurseC
         Assert.Equal(30, (await register.ReadAsync(cancellationToken: Token)).Value);
         Assert.Equal((30L, 70), await cluster.Cluster.Transactions.ReadAsync(
             async _ => (await account.BalanceAsync(), await _one.ReadAsync()), cancellationToken: Token));
+    }
+
+    [LongFact]
+    public async Task Postgres_InARunAsyncOrInsideOrleansTransaction_CommitsOrAbortsWithTheGrain()
+    {
+        await using var server = await PostgresServer.TryStartAsync("max_prepared_transactions=5");
+        Assert.SkipWhen(server is null, PostgresServer.WhyNot);
+        await using var source = NpgsqlDataSource.Create(
+            new NpgsqlConnectionStringBuilder(server.ConnectionString) { Database = "postgres" });
+        await using var create = source.CreateCommand("CREATE TABLE paid (n int)");
+        await create.ExecuteNonQueryAsync(Token);
+        Task PayAsync() => cluster.Cluster.Transactions.RunAsync(
+            async transaction =>
+            {
+                await using var database = await transaction.EnlistAsync(source, cancellationToken: Token);
+                await using var insert = database.CreateCommand("INSERT INTO paid VALUES (1)");
+                await insert.ExecuteNonQueryAsync(Token);
+                await _one.JoinAndAddAsync(-40);
+            },
+            new() { Timeout = TimeSpan.FromMinutes(1) },
+            Token);
+
+        await PayAsync();
+        await RunAsync(PayAsync);
+        await Assert.ThrowsAsync<OrleansTransactionAbortedException>(PayAsync);
+        await Assert.ThrowsAsync<OrleansTransactionAbortedException>(() => RunAsync(PayAsync));
+
+        await using var count = source.CreateCommand("SELECT count(*) FROM paid");
+        Assert.Equal((2L, 20), ((long)(await count.ExecuteScalarAsync(Token))!, await _one.ReadAsync()));
     }
 
     [LongFact]

@@ -90,6 +90,9 @@ public sealed class TicketTests : IAsyncDisposable
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.StartFromJsonAsync("order", "1", "{}", Cancelled));
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.Get("1").SignalAsync("go", cancellationToken: Cancelled));
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.Get("1").TerminateAsync("why", cancellationToken: Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => ada.Schedules.SetAsync(new("a", "@daily") { Saga = "order" }, Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Schedules.TriggerAsync("a", Cancelled));
+        Assert.Empty(await ada.Schedules.ListAsync(Cancelled));
 
         await using var held = await billing.Locks.AcquireAsync("billing/1", Cancelled);
         var refused = await Assert.ThrowsAsync<AccessDeniedException>(
