@@ -97,7 +97,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
 
         await bar.GetByRole(AriaRole.Button, new() { Name = "More" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Menuitem))
-            .ToHaveTextAsync(["Resources", "Silos", "Files", "Streams", "SQL", "Learning", "Transactions", "Registers"]);
+            .ToHaveTextAsync(["Resources", "Silos", "Files", "Streams", "SQL", "Learning", "Transactions", "Schedules", "Registers"]);
         await tab.ShootAsync("navigation-390", fullPage: false);
         await tab.Page.GetByRole(AriaRole.Menuitem, new() { Name = "Silos" }).ClickAsync();
         await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Silos");
