@@ -79,6 +79,9 @@ internal sealed class ClusterAgent(IServiceProvider services, IOptions<Transacti
             throw;
         }
 
+        // The time in the queue must not count as time without a response, or the first requests would be sent twice.
+        attempt.Tick(runner.Now);
+
         // Orleans neither resolves nor aborts a transaction whose exception it cannot serialize. The deadline then ends the attempt.
         attempt.Outcome.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(runner.Admission.Leave);
         attempt.Scope.IsCodeRunning = true;

@@ -9,10 +9,19 @@ internal sealed partial class TransactionParticipant
     /// <summary>The sessions whose yes vote as a reader waits for a sync. A repeated request must not overtake it with a no.</summary>
     private HashSet<SessionId>? _validated;
 
+    /// <summary>The last reader that got its yes. A request that crosses this vote gets it again.</summary>
+    private SessionId? _lastValidated;
+
     private void Validate(object from, ValidateRequest request)
     {
         if (request.Session.Epoch > Epoch || _validated?.Contains(request.Session) == true)
             return;
+        if (request.Session == _lastValidated)
+        {
+            Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.Yes));
+            return;
+        }
+
         if (FindCompleteSession(request.Transaction, request.Session, request.Operations) is not { } session)
         {
             Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.No));
@@ -32,6 +41,7 @@ internal sealed partial class TransactionParticipant
         (_validated ??= []).Add(request.Session);
         AfterSync(request, () =>
         {
+            _lastValidated = request.Session;
             _validated!.Remove(request.Session);
             if (_validated.Count == 0)
                 _validated = null;

@@ -6,7 +6,7 @@ namespace Cluster.Tests.Transactions;
 public sealed class RepeatedValidationTests
 {
     [Fact]
-    public void Request_RepeatedDuringASlowSync_GetsOnlyAYes()
+    public void Request_RepeatedDuringOrAfterASlowSync_GetsOnlyYes()
     {
         var (transaction, now) = (new TransactionId(1, 1, 1, 1), TimeSpan.Zero);
         var participant = new TransactionParticipant("p", ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), now);
@@ -18,7 +18,8 @@ public sealed class RepeatedValidationTests
         participant.Receive(this, validation, now);
         var sync = Assert.IsType<SyncEffect>(Assert.Single(participant.TakeEffects()));
         participant.Synced(sync.Attempt, sync.Record.Stamp, now);
+        participant.Receive(this, validation, now);
 
-        Assert.Equal(Vote.Yes, Assert.IsType<VoteReply>(Assert.Single(participant.TakeEffects().OfType<ReplyEffect>()).Reply).Vote);
+        Assert.Equal([Vote.Yes, Vote.Yes], participant.TakeEffects().OfType<ReplyEffect>().Select(sent => ((VoteReply)sent.Reply).Vote));
     }
 }
