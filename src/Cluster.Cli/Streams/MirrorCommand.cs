@@ -16,16 +16,30 @@ internal sealed class MirrorCommand : CliCommand
     private readonly Argument<string[]> _tables = new("TABLE") { Description = "The tables to copy.", Arity = ArgumentArity.OneOrMore };
     private readonly Option<string?> _name = new("--name") { Description = "The stream's name. Default: mirror_DATABASE." };
 
+    private readonly Option<bool> _vectors = new("--deletion-vectors")
+    {
+        Description = "Mark changed rows instead of rewriting their files. Older Delta Lake readers refuse such copies.",
+    };
+
+    private readonly Option<int> _interval = new("--interval")
+    {
+        Description = "The time between commits. Default: 1.",
+        HelpName = "SECONDS",
+        CustomParser = IntegerParser.InRange("--interval", 1, 3600),
+    };
+
     public MirrorCommand()
         : base("mirror", "Copies PostgreSQL tables to tables of the cluster, and keeps the copies up to date.")
     {
         Add(_database);
         Add(_tables);
         Add(_name);
+        Add(_vectors);
+        Add(_interval);
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["cluster mirror shop orders customers", "cluster mirror shop billing.invoices --name billing"];
+        ["cluster mirror shop orders customers --deletion-vectors", "cluster mirror shop billing.invoices --name billing"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -41,7 +55,8 @@ internal sealed class MirrorCommand : CliCommand
 
         await using var connection = await context.ConnectAsync(cancellationToken);
         var created = await connection.Client.Sql.ExecuteAsync(
-            SqlQuery.FromText($"CREATE STREAM {Quote(name, "\"")} MIRROR {string.Join(", ", sources)}"), cancellationToken);
+            SqlQuery.FromText($"CREATE STREAM {Quote(name, "\"")} {OptionsOf(context.Arguments)}MIRROR {string.Join(", ", sources)}"),
+            cancellationToken);
         SqlCommand.WriteWarnings(context, created.Warnings);
         context.WriteNote($"{created.Message} It continues if you stop this command.");
 
@@ -52,6 +67,19 @@ internal sealed class MirrorCommand : CliCommand
             context.WriteLine($"The copies are complete, and follow each change. To end that: cluster sql \"DROP STREAM {name}\"");
 
         return ExitCode.Ok;
+    }
+
+    /// <summary>Returns the WITH clause. It is left out if it is not needed, because older silos refuse it.</summary>
+    private string OptionsOf(ParseResult arguments)
+    {
+        var options = new List<string>();
+        if (arguments.GetValue(_vectors))
+            options.Add("deletion_vectors = true");
+
+        if (arguments.GetValue(_interval) is > 0 and var seconds)
+            options.Add($"interval = {seconds} SECONDS");
+
+        return options.Count == 0 ? "" : $"WITH ({string.Join(", ", options)}) ";
     }
 
     private static async Task<StreamStatus> WaitForSnapshotAsync(

@@ -65,6 +65,24 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
                     : Plan(write with { IsBlind = true }, write.Schema!, files, table, epoch),
                 cancellationToken);
 
+    /// <summary>Lets later changes of an existing table write deletion vectors.</summary>
+    public Task EnableDeletionVectorsAsync(TableWrite write, CancellationToken cancellationToken) => tables.CommitAsync(
+        tables.LogOf(write.Location),
+        IReadOnlyList<LogAction>? (table) =>
+        {
+            if (table is not { State: { WritesVectors: false, Metadata: { } metadata } })
+                return null;
+
+            var settings = metadata.Configuration?.ToDictionary() ?? [];
+            settings[LogState.VectorsSetting] = "true";
+            return
+            [
+                LogAction.Describing("SET TBLPROPERTIES", 0, isBlindAppend: false, time.GetUtcNow()),
+                new() { MetaData = metadata with { Configuration = settings } },
+            ];
+        },
+        cancellationToken);
+
     private static void ThrowIfConflict(TableWrite write, TableSchema schema, TableSnapshot? table)
     {
         const string Meanwhile = "during this write, which had no effect. Run it again.";

@@ -73,6 +73,10 @@ internal sealed class StreamSilos(
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
 
+    /// <summary>Whether the stream has neither a snapshot, a backlog nor a failure to work off.</summary>
+    private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null
+        && Reports.All(report => report is not { Events: > BacklogEvents, Reading.Lag: > 0 });
+
     private OperatorTrouble? Trouble =>
         _overdue.Values.Select(answer => answer.Trouble).OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
 
@@ -179,6 +183,7 @@ internal sealed class StreamSilos(
         var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause
             : _hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0) ? ShortInterval
             : _followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }) ? LongInterval
+            : _plan.Interval is { } chosen && IsSteady ? chosen
             : EpochInterval;
         var pause = Task.Delay(interval, services.Time, stopping);
 

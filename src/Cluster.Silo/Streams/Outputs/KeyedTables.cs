@@ -28,11 +28,14 @@ internal sealed class KeyedTables(
 
     public TableUpkeep NewUpkeep() => new(maintenance, time, logger, statements.MergerFor(StatementAttempt.OfSilo()));
 
-    /// <summary>Creates a table, unless it exists.</summary>
-    public async Task CreateAsync(string name, TableSchema schema, CancellationToken cancellationToken)
+    /// <summary>Creates a table, unless it exists. Enables deletion vectors on request, also for an existing table.</summary>
+    public async Task CreateAsync(string name, TableSchema schema, bool deletionVectors, CancellationToken cancellationToken)
     {
         if (await writes.BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken) is { Schema: null } write)
             await writes.CommitAsync(write with { FileRetention = FileRetention }, schema, [], cancellationToken);
+
+        if (deletionVectors)
+            await writes.EnableDeletionVectorsAsync(await FindAsync(name, cancellationToken), cancellationToken);
     }
 
     /// <exception cref="TableException">The table is missing.</exception>

@@ -22,7 +22,10 @@ internal sealed class TableSink<T>(
     {
         // CREATE STREAM creates its keyed table itself.
         if (sink.Keys is not null && fields is null)
-            await keyed.CreateAsync(sink.Table, TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null), cancellationToken);
+        {
+            var schema = TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null);
+            await keyed.CreateAsync(sink.Table, schema, sink.DeletionVectors, cancellationToken);
+        }
 
         var (write, _) = await BeginAsync(cancellationToken);
         return (await tables.ReadAsync(write.Location, null, cancellationToken)).ProgressOf(_application) ?? 0;

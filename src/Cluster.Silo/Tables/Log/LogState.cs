@@ -9,6 +9,8 @@ internal sealed record LogState
     /// <summary>The application ID prefix of a transaction action that records which version an operation committed.</summary>
     public const string OperationPrefix = "cluster-operation-";
 
+    public const string VectorsSetting = "delta.enableDeletionVectors";
+
     private const int RememberedOperations = 10_000;
 
     public long Version { get; private init; } = -1;
@@ -28,6 +30,9 @@ internal sealed record LogState
     public ImmutableDictionary<string, TransactionAction> Transactions { get; private init; } = [];
 
     public bool IsAppendOnly => bool.TryParse(Setting("delta.appendOnly"), out var isSet) && isSet;
+
+    /// <summary>Whether a writer may add deletion vectors.</summary>
+    public bool WritesVectors => bool.TryParse(Setting(VectorsSetting), out var isSet) && isSet;
 
     /// <summary>How columns are found in data files, if not by their names in the table.</summary>
     public string? ColumnMapping =>

@@ -42,6 +42,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(21)]
     public string? Warning { get; init; }
 
+    /// <summary>The length of an epoch while the stream keeps up with its sources, or null for the default.</summary>
+    [Id(30)]
+    public TimeSpan? Interval { get; init; }
+
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Unguarded() == other.Unguarded() && Assembly == other.Assembly;
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cluster.Streams;
 
 /// <summary>A sink that appends one row per item to a Delta Lake table, exactly once. It merges its small files as it runs.</summary>
@@ -13,10 +15,23 @@ public sealed record TableOutput<T>(string Table, IReadOnlyList<string>? Partiti
 /// <param name="Keys">The columns that identify a row.</param>
 /// <param name="PartitionBy">The partition columns of a new table. An existing table keeps its own.</param>
 public sealed record KeyedTableOutput<T>(string Table, IReadOnlyList<string> Keys, IReadOnlyList<string>? PartitionBy = null)
-    : StreamSink<T>, ITableOutput;
+    : StreamSink<T>, ITableOutput
+{
+    /// <summary>
+    /// Whether to enable deletion vectors for the table, so that a commit marks the replaced rows instead of rewriting their files. Older
+    /// readers of Delta Lake refuse such a table. The table keeps the setting.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DeletionVectors { get; init; }
+}
 
 /// <summary>Keeps a copy of each table of a <see cref="PostgresTables"/>, under these names.</summary>
-internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<DatabaseRow>>;
+internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<DatabaseRow>>
+{
+    /// <inheritdoc cref="KeyedTableOutput{T}.DeletionVectors"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DeletionVectors { get; init; }
+}
 
 /// <summary>A <see cref="TableOutput{T}"/> of any item type.</summary>
 internal interface ITableOutput
@@ -27,4 +42,6 @@ internal interface ITableOutput
 
     /// <summary>Null if rows are only appended.</summary>
     IReadOnlyList<string>? Keys => null;
+
+    bool DeletionVectors => false;
 }

@@ -141,7 +141,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         var services = Silos.Silos[0].Services;
         var old = new TableLayout([new("cost", "DECIMAL(6,2)", 1)], 1);
         var now = new TableLayout([new("cost", type, 1)], 1) { FollowsDigits = true };
-        await services.GetRequiredService<KeyedTables>().CreateAsync($"t{Name}", MirrorSink.SchemaOf(old, []), Token);
+        await services.GetRequiredService<KeyedTables>().CreateAsync($"t{Name}", MirrorSink.SchemaOf(old, []), false, Token);
         await using var sink =
             ActivatorUtilities.CreateInstance<MirrorSink>(services, new MirrorOutput([$"t{Name}"]), new StreamOutput(Name, 0));
         await sink.PublishAsync(1, [Heading(ChangeKind.Clear, old)], Token);

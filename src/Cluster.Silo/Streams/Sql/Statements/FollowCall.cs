@@ -96,7 +96,7 @@ internal static class FollowCall
         return [.. columns.Select(column => new SqlField(column.Key, column.Value))];
     }
 
-    private static bool Flag(StatementReader reader) =>
+    public static bool Flag(StatementReader reader) =>
         !reader.Take("false") && (reader.Take("true") ? true : throw reader.Expected("true or false"));
 
     private static char OneOf(string letters, StatementReader reader) =>

@@ -27,8 +27,9 @@ internal sealed class MirrorPreparation(SinkCheck sinks, KeyedTables tables, Tab
             : create.Copies;
 
     public async Task<PreparedStream> RunAsync(
-        string name, List<FollowedSource> sources, SqlSink[] copies, StatementAttempt attempt, CancellationToken stop)
+        CreateStream create, List<FollowedSource> sources, SqlSink[] copies, StatementAttempt attempt, CancellationToken stop)
     {
+        var (name, hasVectors) = (create.Name, create.Options.DeletionVectors);
         if (sources.DistinctBy(source => source.Source.Server).Count() > 1 || sources.Distinct().Count() < sources.Count)
             throw new SqlFailedException("MIRROR copies different tables of one database. Create a stream for each database.");
 
@@ -48,11 +49,12 @@ internal sealed class MirrorPreparation(SinkCheck sinks, KeyedTables tables, Tab
         async Task<StreamPlan> PlanAsync(StreamSink<DeadLetter>? letters)
         {
             foreach (var (source, copy) in sources.Zip(copies))
-                await tables.CreateAsync(copy.Name, MirrorSink.SchemaOf(source.Table!.Layout!, copy.PartitionBy), stop);
+                await tables.CreateAsync(copy.Name, MirrorSink.SchemaOf(source.Table!.Layout!, copy.PartitionBy), hasVectors, stop);
 
             var database = new PostgresTables(
                 sources[0].Source.Server!, [.. sources.Select(source => source.Table! with { Layout = null })]);
-            return SqlPipelines.PlanOf(name, EventNode<RowChange<DatabaseRow>>.Of(database), null, new MirrorOutput(names), letters);
+            var output = new MirrorOutput(names) { DeletionVectors = hasVectors };
+            return SqlPipelines.PlanOf(name, EventNode<RowChange<DatabaseRow>>.Of(database), null, output, letters);
         }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class StreamCreation(
         await attempt.WaitForPermitAsync(isIdempotent: true, stop);
         await catalog.ThrowIfClashAsync(create, stop);
         var letters = create.DeadLetters is null ? null : SqlSinks.Typed<DeadLetter>(create.DeadLetters);
-        var plan = await RefusingAsync(prepared.PlanAsync(letters));
+        var plan = await RefusingAsync(prepared.PlanAsync(letters)) with { Interval = create.Options.Interval };
         plan = plan with { Life = attempt.Order.Id, Revision = attempt.Id, Sql = attempt.Order.Question.Text, Warning = prepared.Warning };
         return Outcome(await StoreAsync(plan, stop), prepared.Note);
 

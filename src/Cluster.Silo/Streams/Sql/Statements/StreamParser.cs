@@ -22,6 +22,8 @@ internal sealed record CreateStream(string Name, bool MayExist, SqlSource[] Sour
     public SqlSink? DeadLetters { get; init; }
 
     public TimeSpan? Keep { get; init; }
+
+    public StreamOptions Options { get; init; } = new();
 }
 
 internal sealed record DropStream(string Name, bool MayBeAbsent) : StreamOrder(Name);
@@ -94,14 +96,15 @@ internal static class StreamParser
         var sink = reader.Take("INTO") ? WithKeysAndChanges(reader, Sink(reader, question.Folder)) : null;
         var letters = reader.Take("DEAD", "LETTERS", "INTO") ? Sink(reader, question.Folder) : null;
         TimeSpan? keep = reader.Take("KEEP") ? Duration(reader) : null;
+        var options = StreamOptions.Parse(reader, sink?.Kind == SqlSinkKind.KeyedTable);
         if (sink is null && keep is null && reader.Take("MIRROR"))
-            return Mirror(reader, new(name, mayExist, [], question) { DeadLetters = letters });
+            return Mirror(reader, new(name, mayExist, [], question) { DeadLetters = letters, Options = options });
 
         if (!reader.Take("AS"))
-            throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP or AS, in this order");
+            throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP, WITH or AS, in this order");
 
         var (sources, query) = Query(reader, question);
-        return new CreateStream(name, mayExist, sources, query) { Sink = sink, DeadLetters = letters, Keep = keep };
+        return new CreateStream(name, mayExist, sources, query) { Sink = sink, DeadLetters = letters, Keep = keep, Options = options };
     }
 
     private static CreateStream Mirror(StatementReader reader, CreateStream create)
@@ -195,7 +198,10 @@ internal static class StreamParser
             : throw reader.Error("KEY names one column for Kafka, or identifies the rows of a table or of PostgreSQL without CHANGES AS.");
     }
 
-    private static TimeSpan Duration(StatementReader reader)
+    private static TimeSpan Duration(StatementReader reader) =>
+        TryDuration(reader) ?? throw reader.Expected("NOTHING, or up to 100000 SECONDS, MINUTES, HOURS or DAYS");
+
+    public static TimeSpan? TryDuration(StatementReader reader)
     {
         TimeSpan? unit = reader.Peek(1).Text.ToUpperInvariant() switch
         {
@@ -208,6 +214,6 @@ internal static class StreamParser
         return reader.Take("NOTHING") ? TimeSpan.Zero
             : unit is not null && int.TryParse(reader.Next.Text, CultureInfo.InvariantCulture, out var count) && count <= MaxUnits
                 && reader.Take(reader.Next.Text, reader.Peek(1).Text) ? unit.Value * count
-            : throw reader.Expected("NOTHING, or up to 100000 SECONDS, MINUTES, HOURS or DAYS");
+            : null;
     }
 }

@@ -37,7 +37,7 @@ internal sealed class StreamPreparation(
     {
         var sources = await FindSourcesAsync(create, attempt, stop);
         var prepared = MirrorPreparation.CopiesOf(create, sources) is [_, ..] copies
-            ? await mirrors.RunAsync(create.Name, sources, copies, attempt, stop)
+            ? await mirrors.RunAsync(create, sources, copies, attempt, stop)
             : await PrepareQueryAsync(create, sources, attempt, stop);
         foreach (var source in create.DeadLetters is null ? [] : sources)
             await sinks.RunAsync(create.DeadLetters! with { Columns = LetterColumns }, source.Source, attempt, stop);
@@ -113,7 +113,8 @@ internal sealed class StreamPreparation(
             if (sink?.Kind == SqlSinkKind.KeyedTable)
             {
                 var fields = TableFields.Of(sink.Columns, declares: true);
-                await tables.CreateAsync(sink.Name, TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, fields), stop);
+                var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, fields);
+                await tables.CreateAsync(sink.Name, schema, create.Options.DeletionVectors, stop);
             }
 
             return keyed is null

@@ -1,0 +1,39 @@
+using Cluster.Silo.Sql.Statements;
+
+namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>The WITH clause of a stream that keeps copies or a keyed table.</summary>
+/// <param name="DeletionVectors">Whether the tables mark replaced rows instead of rewriting their files.</param>
+/// <param name="Interval">The time between commits, or null for the default.</param>
+internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Interval = null)
+{
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
+
+    /// <summary>Reads the clause, if it comes next.</summary>
+    public static StreamOptions Parse(StatementReader reader, bool hasKeyedTable)
+    {
+        var options = new StreamOptions();
+        if (!reader.Sees("WITH", "("))
+            return options;
+
+        reader.Expect("WITH");
+        reader.Names(name =>
+        {
+            reader.Expect("=");
+            options = name.ToUpperInvariant() switch
+            {
+                "DELETION_VECTORS" => options with { DeletionVectors = FollowCall.Flag(reader) },
+                "INTERVAL" => options with { Interval = IntervalOf(reader) },
+                _ => throw reader.Error($"A stream has no option {name}. It has deletion_vectors and interval."),
+            };
+        });
+        return hasKeyedTable || reader.Sees("MIRROR")
+            ? options
+            : throw reader.Error("Only MIRROR and INTO TABLE ... KEY have options. Remove WITH (...).");
+    }
+
+    private static TimeSpan IntervalOf(StatementReader reader) =>
+        StreamParser.TryDuration(reader) is { Ticks: > 0 } interval && interval <= MaxInterval
+            ? interval
+            : throw reader.Error("Give an interval from 1 SECOND to 1 HOUR, as in interval = 10 SECONDS.");
+}
