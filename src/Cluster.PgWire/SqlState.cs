@@ -19,6 +19,7 @@ internal static class SqlState
     public const string UnknownStatement = "26000";
     public const string NotAuthorized = "28000";
     public const string WrongPassword = "28P01";
+    public const string HasDependents = "2BP01";
     public const string UnknownPortal = "34000";
     public const string UnknownSavepoint = "3B001";
     public const string OutcomeUnknown = "40003";

@@ -182,6 +182,7 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
     /// <summary>Reads a token or a qualified name, without the schema of a name that is defined here.</summary>
     private string ReadName()
     {
+        _at += tokens[_at].Value == Translator.Database && tokens.At(_at + 1) == "." && IsSchema(tokens, _at + 2) ? 2 : 0;
         if (IsSchema(tokens, _at))
         {
             var (schema, member) = (tokens[_at].Value, tokens[_at + 2].Value);

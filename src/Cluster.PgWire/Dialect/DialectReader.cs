@@ -65,6 +65,7 @@ internal sealed partial class DialectReader
     public string TableName()
     {
         var name = Name();
+        name = name == Translator.Database && Peek(1) is "public" or "\"public\"" && Take(".") ? Name() : name;
         return name == "public" && Take(".") ? Name() : name;
     }
 

@@ -79,6 +79,20 @@ internal static partial class Functions
         }
 
         var values = Convert(chosen.Types, arguments);
+        var result = chosen.Result switch
+        {
+            ['@', var number] => values[number - '1'],
+            "@1[]" => values[0] with { Type = values[0].Type!.ToArray() },
+            "numeric(6)" => Numerics.Of("", 6),
+            [.. var element, '[', ']'] => new Term("", PgType.Named(element)!.ToArray()),
+            var type => new Term("", PgType.Named(type)),
+        };
+        if (chosen.Sql.StartsWith("CODE", StringComparison.Ordinal))
+        {
+            var isNull = chosen.Sql == "CODE" && values.Exists(value => value.IsNull);
+            return isNull ? result.Like($"CAST(NULL AS {result.DuckType})") : InCode(name, values, result.Type!, clauses);
+        }
+
         var sql = Placeholder().Replace(chosen.Sql, place => place.Value switch
         {
             "@0" => name,
@@ -87,15 +101,14 @@ internal static partial class Functions
             var one when chosen.Sql.AsSpan().Count(one) > 1 => values[one[1] - '1'].Repeated(),
             var one => values[one[1] - '1'].Sql,
         });
-        var result = chosen.Result switch
-        {
-            ['@', var number] => values[number - '1'],
-            "@1[]" => values[0] with { Type = values[0].Type!.ToArray() },
-            "numeric(6)" => Numerics.Of("", 6),
-            var type => new Term("", PgType.Named(type)),
-        };
         return result.Like($"CAST({sql} AS {result.DuckType})");
     }
+
+    private static Term InCode(string name, List<Term> values, PgType type, CallClauses clauses) => name switch
+    {
+        "to_char" => TimeFormats.Print(values[0], values[1].Constant("format")),
+        _ => TimeFormats.Parse(values[0], values[1].Constant("format"), type),
+    };
 
     private static List<Term> Convert(string[] types, List<Term> arguments)
     {

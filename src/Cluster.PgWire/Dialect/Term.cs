@@ -54,6 +54,9 @@ internal sealed record Term(string Sql, PgType? Type)
 
     public Term Named(string name) => this with { Name = name, HasOwnName = true };
 
+    /// <summary>Returns the text of an argument that shapes the translation.</summary>
+    public string Constant(string role) => Text ?? throw Translator.Refusal($"a {role} that is computed. Give a constant or a parameter");
+
     /// <summary>Returns the expression for a place that evaluates it more than once.</summary>
     public string Repeated() => IsConstant || !Sql.Contains("random()", StringComparison.Ordinal)
         ? Sql

@@ -141,7 +141,8 @@ internal sealed partial class Translator
 
     private List<Term> Item()
     {
-        var table = (_reader.Peek(1), _reader.Peek(2)) is (".", "*") ? _reader.Name() : null;
+        var dots = Enumerable.Range(0, 3).TakeWhile(i => _reader.Peek((2 * i) + 1) == ".").Count();
+        var table = dots == 0 || _reader.Peek(2 * dots) != "*" ? null : dots == 1 ? _reader.Name() : _reader.TableName();
         if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
         {
             return _scope.Visible(table).Select(_scope.Grouped).Select(Counted).ToList() is [_, ..] all

@@ -15,6 +15,27 @@ internal sealed partial class Translator
 
     public static string NamesOf(IEnumerable<Term> columns) => $"({string.Join(", ", columns.Select(one => Term.Identifier(one.Name)))})";
 
+    /// <summary>Silos drop no dependent views, and do not look for them.</summary>
+    public static void ThrowIfViewsUse(string name, IEnumerable<CatalogTable> tables)
+    {
+        var views = tables.Where(table => Token.Of(table.Query ?? "").Any(Names)).Select(view => view.Name);
+        if (string.Join(", ", views.Where(view => !view.Equals(name, StringComparison.OrdinalIgnoreCase))) is [_, ..] list)
+            throw new PgException(SqlState.HasDependents, $"These views name {name}: {list}. Drop them first; CASCADE does not.");
+
+        bool Names(Token token) => !token.IsString && token.Value.Equals(name, StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Returns null for another statement.</summary>
+    private string? Drop()
+    {
+        if ((_reader.Next, _reader.Peek(1)) is not ("drop", "table" or "view"))
+            return null;
+
+        var (head, name) = ($"{_reader.Read()} {_reader.Read()} {Words("if", "exists")}", _reader.TableName());
+        Dropped = _reader.TakeAny("cascade", "restrict") is null ? null : name;
+        return $"{head} {Term.Identifier(name)}";
+    }
+
     /// <summary>Returns null for a query.</summary>
     private string? Write() => Within(new(_scope), () =>
     {

@@ -38,6 +38,9 @@ internal sealed partial class Translator(
     /// <summary>After an error, the table or file whose columns must be looked up before the next try.</summary>
     public string? Missing { get; private set; }
 
+    /// <summary>The table or view of a DROP with CASCADE or RESTRICT, which is right only if no view uses it.</summary>
+    public string? Dropped { get; private set; }
+
     public static PgException Refusal(string what) => new(SqlState.NotSupported, $"Cluster does not support {what}. {Advice}");
 
     /// <summary>Returns null for a statement of Cluster's own, or one without expressions and types.</summary>
@@ -57,6 +60,9 @@ internal sealed partial class Translator(
 
     private Translation? Statement()
     {
+        if (Drop() is { } drop)
+            return new(drop, null);
+
         if (_reader.Next is "drop" or "truncate" or "restore" or "optimize" or "vacuum" or "describe" or "desc" or "show"
             || (_reader.Next, _reader.Peek(1), _reader.Peek(3)) is ("create" or "alter", "stream", _) or ("create", "or", "stream"))
         {

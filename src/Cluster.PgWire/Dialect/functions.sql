@@ -4,6 +4,7 @@
 --   any        any type; all such arguments, and the elements of any[], get their common type
 --   @1, @2     an argument, or as the result its type. @0 is the name
 --   @{x}       the parentheses of an aggregate or window function around x, with its DISTINCT, ORDER BY, FILTER and OVER
+--   CODE       Functions.cs builds the expression. It is NULL if an argument is. CODE{} is an aggregate
 --   REFUSED    PostgreSQL has it, so that no other entry may be chosen in its place
 -- Arithmetic on numbers, comparisons and patterns are in Operators.cs.
 
@@ -70,6 +71,9 @@ current_date () date = now();
 date (date|timestamp|timestamptz) date = @1;
 make_date (int4, int4, int4) date = CASE WHEN @1 < 1 THEN error('make_date needs a year from 1.') ELSE make_date(@1, @2, @3) END;
 to_timestamp (float8) timestamptz = to_timestamp(@1);
+to_timestamp (text, text) timestamptz = CODE;
+to_date (text, text) date = CODE;
+to_char (timestamp|timestamptz|time|interval, text) text = CODE;
 timezone ('utc|(africa|america|asia|atlantic|australia|europe|indian|pacific)/.+', timestamptz) timestamp = timezone(@1, @2);
 timezone ('utc|(africa|america|asia|atlantic|australia|europe|indian|pacific)/.+', timestamp) timestamptz = timezone(@1, @2);
 date_trunc ('year|quarter|month|week|day|hour|minute|second', timestamp|timestamptz) @2 = date_trunc(@1, @2::TIMESTAMP);

@@ -34,6 +34,12 @@ internal sealed partial class BoundSql
 
                 Replace(start, end, sql);
             }
+            else if (tokens[at] is { IsString: false, Value: Translator.Database }
+                && (tokens.At(at + 1), tokens.At(at + 2), tokens.At(at + 3)) is (".", "public" or "\"public\"", "."))
+            {
+                // Silos know no database before the schema.
+                Replace(at, at + 1, "");
+            }
             else if (tokens[at].Text is "public" or "\"public\"" && (tokens.At(at + 1), tokens.At(at + 3)) is (".", ".")
                 && tokens.At(at - 1) is not ("." or "from" or "join"))
             {

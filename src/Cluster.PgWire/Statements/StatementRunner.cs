@@ -162,6 +162,9 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 if (translation is null)
                     statement.Declare([]);
 
+                if (values is not null && translator.Dropped is { } dropped)
+                    Translator.ThrowIfViewsUse(dropped, await backend.ListTablesAsync(withColumns: false, stop));
+
                 return translation;
             }
             catch (PgException) when (translator.Missing is { } source)

@@ -13,6 +13,7 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
     [LongTheory]
     [InlineData("everyday")]
     [InlineData("writes")]
+    [InlineData("names")]
     [InlineData("declared")]
     [InlineData("views")]
     [InlineData("intervals")]
@@ -25,6 +26,9 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
 
     [LongFact]
     public Task RandomQueries_HaveEqualResults_OrFail() => CheckAsync("random", "1", "200");
+
+    [LongFact]
+    public Task RandomFormats_HaveEqualResults_OrFail() => CheckAsync("formats", "1", "60");
 
     [LongestFact]
     public Task ManyRandomQueries_HaveEqualResults_OrFail() => CheckAsync("random", "2", "2000");

@@ -112,6 +112,20 @@ with odd as (select id from goods where id / 2 * 2 <> id) delete from scratch us
 merge into scratch s using goods g on g.id * 3 = s.id when matched and qty > 1 then delete when matched then update set half = 9 / 2 \
 when not matched then insert (id, city) values (id * 3, note)
 """
+NAMES = """
+create table "postgresql"."public"."scratch" as select postgresql.public.goods.*, public.goods.id + 1 as next from postgresql.public.goods
+insert into "postgresql"."public"."scratch" (id) select "postgresql"."public"."goods".id + 10 from "postgresql"."public"."goods"
+update postgresql.public.scratch set qty = 0 where postgresql.public.scratch.id = 2
+delete from "postgresql"."public"."scratch" where id = 1
+alter table postgresql.public.scratch add column more int
+select count(*) from "postgresql".information_schema.columns where table_name = 'scratch'
+select postgresql.id, public.* from scratch postgresql join goods public using (id) order by 1
+truncate table "postgresql"."public"."scratch"
+"""
+PRINTED = """YYYY YY IYYY Q MM IW WW W DDD DD D ID HH24 HH12 HH MI SS MS US Month MONTH month Mon MON Day DAY Dy dy AM pm TZ OF TZH TZM yyyy
+    mm dd hh24 mi FMDD FMMonth FMDay FMHH12 FMMS DDth FMDDTH fmmm "T" "Week" , - - / : . % ' 年""".split() + [" "] * 5
+PARSED = ["YYYY-MM-DD HH24:MI:SS.US", "YYYYMMDDHH24MISS", "DD/MM/YY", "Mon DD, YYYY HH12:MI AM", "FMDD Month YYYY", "yyyy-mm", "YYYY",
+          'YYYY-MM-DD"T"HH24:MI:SS.MSTZH:TZM', "Dy, DD Mon YYYY HH:MI:SS TZHTZM", "FMMM/FMDD/YYYY FMHH24:MI", "DDMONYYYY", "YYYY年MM月DD日"]
 
 
 def plain(value):
@@ -182,6 +196,59 @@ def check_everyday():
     for query in "select 2147483647.6::float8::int", "select 32767.6::real::smallint", "update goods set id = max(id)":
         same_error(query)
     assert answer(OURS, "select count(*) over (order by price range 5.25 preceding) from goods").sqlstate == "42804"
+
+
+def check_names():
+    for statement in NAMES.strip().splitlines():
+        same(statement)
+        same("select * from scratch order by id")
+    same("create view postgresql.public.some_ids as select id from postgresql.public.scratch")
+    try:
+        same_error("drop table scratch restrict")
+        assert "some_ids" in str(answer(OURS, "drop table scratch cascade"))
+    finally:
+        same('drop view "postgresql"."public"."some_ids" cascade')
+    for statement in "drop table postgresql.public.scratch restrict", 'drop table if exists "postgresql"."public"."scratch" cascade':
+        same(statement)
+
+
+def compare(queries, share):
+    """Cluster answers as PostgreSQL does, or fails. It answers at least a share of the queries that PostgreSQL answers."""
+    answers = [(query, answer(OURS, query), answer(REAL, query)) for query in queries]
+    wrong = [f"{query}\n  {ours}\n  {real}" for query, ours, real in answers if ours != real and not isinstance(ours, Exception)]
+    valid = [(query, ours) for query, ours, real in answers if not isinstance(real, Exception)]
+    refused = [f"{query}\n  {ours.diag.message_primary}" for query, ours in valid if isinstance(ours, Exception)]
+    print(f"{len(valid)} valid, {len(refused)} refused, {len(wrong)} wrong", *refused, sep="\n", file=sys.stderr)
+    assert not wrong, "\n".join(sorted(wrong, key=len))
+    assert valid and len(valid) - len(refused) >= share * len(valid)
+
+
+def quote(text):
+    return "'" + text.replace("'", "''") + "'"
+
+
+def check_formats(seed, count):
+    def moment():
+        return f"timestamptz '1900-01-01' + {random.randrange(55_000)} * interval '1 day' + interval '{random.randrange(86_400)}.012 sec'"
+
+    def parse():
+        form = random.choice(PARSED)
+        text = REAL.execute(f"select to_char({moment()}, {quote(form)})").fetchone()[0]
+        text = text.replace("+00:00", random.choice(["-00:30", "+05:45"])).replace("+0000", "-0330")
+        at, other = random.randrange(len(text)), random.choice("0139 -/x")
+        text = random.choice([text, text.lower(), text[:at], text + other, text[:at] + random.choice([other, ""]) + text[at + 1:]])
+        return f"select {random.choice(['to_date', 'to_timestamp'])}({quote(text)}, {quote(form)})"
+
+    def printed():
+        return quote("".join(random.choices(PRINTED, k=random.randrange(5))))
+
+    random.seed(int(seed))
+    compare([parse() for _ in range(int(count))], 0.6)
+    compare([f"select to_char({moment()}, {printed()}), to_char(seen, {printed()}), to_char(sold, {printed()}) from goods order by id"
+             for _ in range(int(count))], 0.7)
+    same("select id from goods where seen >= TO_TIMESTAMP('2026-01-02 00:00:00.000000', 'YYYY-MM-DD HH24:MI:SS.US') order by 1")
+    same("select to_date(sold::text, %s), to_timestamp(seen::text, 'YYYY-MM-DD HH24:MI:SS.US'), to_date(city, null) from goods order by id",
+         ["YYYY-MM-DD"])
 
 
 def check_writes():
