@@ -10,6 +10,8 @@ namespace Cluster.Programs.Streams;
 /// <summary>Random SQL streams on real silo processes that are killed, with their workers, while the input grows.</summary>
 public sealed class SqlStreamFaultTests : IDisposable
 {
+    private const int ExpirySeconds = 20;
+
     private const string Columns = "columns = {k: 'VARCHAR', g: 'BIGINT', n: 'BIGINT', d: 'DECIMAL(18,2)', t: 'TIMESTAMP'}";
 
     private const string LongKey = "sha256(k) || sha256(k || 'a') || sha256(k || 'b') || sha256(k || 'c') || sha256(k || 'd')";
@@ -48,7 +50,8 @@ public sealed class SqlStreamFaultTests : IDisposable
         var random = new Random(seed);
         await using var silos = await SiloProcesses.StartShippedAsync(Ended);
         var cluster = await silos.ConnectAsync(Ended);
-        var (queries, input) = (Queries(random), $"('{_folder.File("in-*.jsonl")}', {Columns})");
+        var expired = DateTime.UtcNow.AddSeconds(ExpirySeconds);
+        var (queries, input) = (Queries(random, expired), $"('{_folder.File("in-*.jsonl")}', {Columns})");
         Grow(random, 1000);
         foreach (var (i, query) in queries.Index())
         {
@@ -70,6 +73,7 @@ public sealed class SqlStreamFaultTests : IDisposable
         cluster = await silos.ConnectAsync(Ended);
 
         // These events pass no filter, and close the last window.
+        await Eventually.TrueAsync(() => DateTime.UtcNow > expired, "the last rows leave the filter on the current time");
         Grow(random, 1, """{"t": "2025-01-01 00:00:00"}""");
         await ReadAsync(cluster, _events);
         await Eventually.GivesAsync(() => cluster.Streams.Get("s0").GetStatusAsync(Ended), status => status.Watermark?.Year == 2025);
@@ -164,7 +168,7 @@ public sealed class SqlStreamFaultTests : IDisposable
     }
 
     /// <summary>One query for each way in which a stream keeps its result.</summary>
-    private string[] Queries(Random random)
+    private string[] Queries(Random random, DateTime expired)
     {
         var names = _folder.Write("names.csv", "g,name\n0,zero\n1,one\n1,uno\n3,three\n");
         return
@@ -178,6 +182,10 @@ public sealed class SqlStreamFaultTests : IDisposable
             // Long keys make these states large enough to be spread across silos.
             $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 HAVING count(*) % 3 > 0",
             $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
+
+            // Half of the rows leave while silos are killed, and the others stay.
+            $"SELECT {Key()}, {Values()} FROM EVENTS "
+                + $"WHERE TIMESTAMPTZ '{expired:O}' - to_seconds(n % {ExpirySeconds}) + to_days(g % 2) > now() GROUP BY 1",
         ];
 
         string Any(params string[] choices) => choices[random.Next(choices.Length)];

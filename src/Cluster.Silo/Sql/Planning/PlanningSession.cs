@@ -51,6 +51,9 @@ internal sealed partial class PlanningSession(
                     $"MATCH_RECOGNIZE is not supported ({message})", "Detect patterns in a C# stream, with KeyBy(...).Process(...).");
             }
 
+            if (NamedOffset().IsMatch(text))
+                throw Refusal.Of($"OFFSET is a keyword ({message})", "Give a window's offset after its size, without a name.");
+
             throw new TableException(int.TryParse(parsed.Text("position"), CultureInfo.InvariantCulture, out var at)
                 ? QueryPlace.Describe(message, text, at)
                 : message);
@@ -144,4 +147,7 @@ internal sealed partial class PlanningSession(
 
     [GeneratedRegex(@"\bMATCH_RECOGNIZE\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex PatternClause();
+
+    [GeneratedRegex(@"\bOFFSET\s*(=|:=)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex NamedOffset();
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Cluster.Formats;
 using Cluster.Silo.Sql.Splitting;
 
 namespace Cluster.Silo.Sql.Planning;
@@ -11,6 +12,16 @@ internal static class Repeatable
         "now", "today", "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "get_current_time",
         "get_current_timestamp", "transaction_timestamp", "current_localtime", "current_localtimestamp", "ago",
     };
+
+    /// <summary>The name of the function by which a node reads the clock, or null.</summary>
+    public static string? ClockOf(JsonNode node) =>
+        (node.Text("function_name") ?? (node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) ? plain : null))
+            is { } name && Clocks.TryGetValue(name, out var clock) ? clock : null;
+
+    public static TableException Changing(string clock) => Refusal.Of(
+        $"{clock} changes while the stream runs",
+        "Use it only in WHERE or HAVING, in a comparison such as ts > now() - INTERVAL 1 HOUR, with AND before other conditions. "
+            + "Or use it when you query the view.");
 
     /// <summary>Checks the query as it was written, apart from the arguments of its source.</summary>
     public static void CheckQuery(JsonObject root)
@@ -71,13 +82,10 @@ internal static class Repeatable
     {
         CheckName(node.Text("alias"));
         CheckName(node.Text("table_name") ?? node.Text("key"));
-        var name = node.Text("function_name");
-        if ((name ?? (node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) ? plain : null)) is { } clock
-            && Clocks.Contains(clock))
-        {
-            throw Refusal.Of($"{clock} changes while the stream runs", "Group by the events' time, and filter when you query the view.");
-        }
+        if (ClockOf(node) is { } clock)
+            throw Changing(clock);
 
+        var name = node.Text("function_name");
         if (name is null || node.Parent!.Type() == "TABLE_FUNCTION")
             return;
 
@@ -97,12 +105,11 @@ internal static class Repeatable
                     isWindow ? "Add ORDER BY to its OVER." : "Use min, max, arg_min(value, time) or arg_max(value, time).");
             }
         }
-        else if (!SafeFunctions.Scalars.Contains(name) && !SafeFunctions.Unordered.Contains(name) && !SafeFunctions.Picking.Contains(name))
+        else if (!SafeFunctions.Scalars.Contains(name) && !SafeFunctions.IsAggregate(name))
         {
             throw Refusal.Of($"{name} is not among the functions that are known to give the same in every epoch", name switch
             {
                 "random" or "uuid" or "uuidv4" or "uuidv7" or "gen_random_uuid" => "Use hash or md5 of the row's columns.",
-                "approx_count_distinct" => "Use count(DISTINCT ...).",
                 _ => "Check its spelling, or call it in a query over the stream's view.",
             });
         }

@@ -98,6 +98,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
         "count" or "count_star" => Tree.Cast(Tree.Call("sum", partial), "BIGINT"),
         "sum" or "count_if" or "countif" => Tree.Call("sum", partial),
         "min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor" => Tree.Call(aggregate, partial),
+        DistinctSketch.Build => Tree.Call(DistinctSketch.Merge, partial),
         _ => throw new ArgumentOutOfRangeException(nameof(aggregate), aggregate, "There is no rule to combine this aggregate."),
     };
 

@@ -132,6 +132,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         StateSteps.BreakTies(stateful.Query.Query, stateful.Query.Columns.Count);
         StateSteps.BreakTies(root, columns.Count);
         var steps = StateSteps.Of(stateful, bounds);
+        await DistinctSketch.ExpandAsync([steps.Partial, steps.Combine, steps.Merge], session.ParseAsync).ConfigureAwait(false);
         var final = stateful.Select == root ? steps.Merge : new NestedQuery(whole, stateful.Select).With(steps.Merge);
         RemoveUnusedQueries(final);
         var partialColumns = await BindAsync(steps.Partial, null, session).ConfigureAwait(false);

@@ -11,8 +11,8 @@ namespace Cluster.Silo.Sql.Planning;
 /// <param name="Closing">The watermark; null if the windows stay open.</param>
 internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? Closing)
 {
-    public const string Usage = "Write tumble(follow('...'), time, size) or hop(follow('...'), time, every, size), "
-        + "and optionally add lateness => INTERVAL 5 SECOND and idle => INTERVAL 1 MINUTE.";
+    public const string Usage = "Write tumble(follow('...'), time, size) or hop(follow('...'), time, every, size). "
+        + "Optionally add an offset after the size, lateness => INTERVAL 5 SECOND and idle => INTERVAL 1 MINUTE.";
 
     public static readonly IReadOnlyList<string> Columns = ["window_start", "window_end"];
 
@@ -26,7 +26,7 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
         var function = table["function"].Text("function_name");
         var arguments = QueryTree.Options(table).ToLookup(option => option.Name, option => option.Value, StringComparer.OrdinalIgnoreCase);
         var unnamed = arguments[""].ToList();
-        if (unnamed.Count != (function == "hop" ? 3 : 2)
+        if (!TakesUnnamed(function!, unnamed.Count)
             || arguments.Any(named => named.Key != "" && (named.Key.ToUpperInvariant() is not ("LATENESS" or "IDLE") || named.Count() > 1))
             || (arguments.Contains("idle") && !arguments.Contains("lateness"))
             || table.Nodes().Any(node => node.Class() is "SUBQUERY" or "WINDOW" || SafeFunctions.IsAggregate(node) || node.IsUnnest()))
@@ -34,9 +34,9 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
             throw Refusal.Of($"{function} does not take these arguments", Usage);
         }
 
-        var (size, every) = await SizesAsync(unnamed, session).ConfigureAwait(false);
+        var (size, every, offset) = await SizesAsync(function!, unnamed, session).ConfigureAwait(false);
         var time = await TimeAsync(unnamed[0], source, session).ConfigureAwait(false);
-        var start = StartOf(time, size, every);
+        var start = StartOf(time, size, every, offset);
         var rows = await session.ParseAsync(
             $"SELECT *, window_start + {Interval(size)} AS window_end FROM (SELECT *, {start} AS window_start FROM source)")
             .ConfigureAwait(false);
@@ -52,20 +52,30 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
 
     public static string Interval(long microseconds) => string.Create(CultureInfo.InvariantCulture, $"to_microseconds({microseconds})");
 
-    /// <summary>Reads the size and the step from the arguments that begin with the time.</summary>
-    public static async Task<(long Size, long Every)> SizesAsync(List<JsonNode> arguments, PlanningSession session)
+    /// <summary>Whether a function takes this many arguments without a name, after its rows.</summary>
+    public static bool TakesUnnamed(string function, int count) =>
+        (function, count) is ("watermark", 1) or ("session", 2) or ("tumble", 2 or 3) or ("hop", 3 or 4);
+
+    /// <summary>Reads the size, the step and the offset from the arguments that begin with the time.</summary>
+    public static async Task<(long Size, long Every, long Offset)> SizesAsync(
+        string function, List<JsonNode> arguments, PlanningSession session)
     {
-        var size = await SpanAsync(arguments[^1], "size", session).ConfigureAwait(false);
+        var sizeAt = function == "hop" ? 2 : 1;
+        var size = await SpanAsync(arguments[sizeAt], "size", session).ConfigureAwait(false);
         var every = await SpanAsync(arguments[1], "step", session).ConfigureAwait(false);
+        var offset = arguments.Count == sizeAt + 1 ? 0 : await LengthAsync(arguments[^1], session).ConfigureAwait(false)
+            ?? throw Refusal.Of(
+                $"a window's offset must be an interval of at most {MaxDays} days, without months or years",
+                "Write it like INTERVAL 6 HOUR.");
         return every > size || size > every * MaxOverlap
             ? throw Refusal.Of($"the size of a hopping window must be 1 to {MaxOverlap} times its step", Usage)
-            : (size, every);
+            : (size, every, offset);
     }
 
     /// <summary>An expression that gives the start of each window of a time in microseconds.</summary>
-    public static string StartOf(string time, long size, long every)
+    public static string StartOf(string time, long size, long every, long offset)
     {
-        var last = $"time_bucket({Interval(every)}, make_timestamp({time}))";
+        var last = $"time_bucket({Interval(every)}, make_timestamp({time}){(offset == 0 ? "" : $", {Interval(offset)}")})";
         return every == size ? last
             : $"unnest(coalesce(range({last}, make_timestamp({time}) - {Interval(size)}, {Interval(-every)}), [NULL]))";
     }

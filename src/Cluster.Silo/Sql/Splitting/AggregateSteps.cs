@@ -32,7 +32,7 @@ internal sealed class AggregateSteps
 
     /// <summary>
     /// Whether the steps are for a stream. Its last step sees all groups together, so it may have window functions. A stream cannot fall
-    /// back to an unsplit query, so it also merges <c>arg_max</c> and filtered DISTINCT aggregates.
+    /// back to an unsplit query, so it also merges <c>arg_max</c>, sketches and filtered DISTINCT aggregates.
     /// </summary>
     public bool IsContinuous { get; init; }
 
@@ -248,8 +248,8 @@ internal sealed class AggregateSteps
             case "STAR" or "LAMBDA":
             case "WINDOW" when !IsContinuous:
                 return Refuse("it has a pattern of columns or a lambda beside aggregates");
-            case "FUNCTION" when expression.Text("function_name") is "unnest" or "grouping":
-                return Refuse($"it calls {expression.Text("function_name")} beside aggregates");
+            case "FUNCTION" when expression.IsUnnest():
+                return Refuse("it calls unnest beside aggregates");
             default:
                 return expression.WithInner(inner => Rewrite(inner, isSelected));
         }
@@ -272,7 +272,7 @@ internal sealed class AggregateSteps
             return name is "count" or "sum" or "avg" or "mean" or "min" or "max" && (call["filter"] is null || IsContinuous)
                 && call.Items("children").ToList() is [var value]
                 && !call.Nodes().Any(node => node.Class() == "SUBQUERY" || node.Text("function_name") == "unnest")
-                ? OfDistinct(call, call["filter"] is { } filter ? Tree.If(filter.DeepClone(), value.DeepClone(), Tree.Null()) : value)
+                ? OfDistinct(call, Filtered(call, value))
                 : Refuse($"{name}(DISTINCT ...) cannot be merged");
         }
 
@@ -286,6 +286,9 @@ internal sealed class AggregateSteps
             ("sum" or "count_if" or "countif", 1) => Tree.Call("sum", Add(call)),
             ("min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor", 1) => Tree.Call(name, Add(call)),
             ("avg" or "mean", 1) => Average(Tree.Call("sum", Add(As(call, "sum"))), Tree.Call("sum", Add(As(call, "count")))),
+            (SafeFunctions.ApproximateCount, 1) when IsContinuous => Tree.Call(
+                DistinctSketch.Estimate,
+                Tree.Call(DistinctSketch.Merge, Add(Tree.Call(DistinctSketch.Build, Filtered(call, call["children"]![0]!))))),
             (_, 2) when IsContinuous && SafeFunctions.Picking.Contains(name) => Picked(call, name),
             (_, > 1) when IsContinuous && (name is "min" or "max" || SafeFunctions.Picking.Contains(name)) =>
                 Refuse($"{name} with a count as its last argument returns a list"),
@@ -342,6 +345,10 @@ internal sealed class AggregateSteps
     /// <summary>Maps an aggregate's argument to a column of the parts, unless it is constant.</summary>
     private JsonObject Value(JsonObject expression) =>
         expression.Nodes().Any(node => node.Class() is "COLUMN_REF" or "SUBQUERY") ? Add(expression) : expression.DeepClone().AsObject();
+
+    /// <summary>An aggregate's argument, or NULL for the rows that its FILTER leaves out.</summary>
+    private static JsonObject Filtered(JsonObject call, JsonNode value) =>
+        call["filter"] is { } filter ? Tree.If(filter.DeepClone(), value.DeepClone(), Tree.Null()) : value.DeepClone().AsObject();
 
     private static JsonObject As(JsonObject call, string function)
     {

@@ -8,6 +8,9 @@ namespace Cluster.Silo.Sql.Splitting;
 /// </summary>
 internal static class SafeFunctions
 {
+    /// <summary>An aggregate that only streams can merge.</summary>
+    public const string ApproximateCount = "approx_count_distinct";
+
     /// <summary>Scalar functions that are deterministic across silos and over time.</summary>
     public static readonly IReadOnlySet<string> Scalars = Words("""
         + - * / // % ** ^ & | ~ << >> @ || ^@ && @> <@ <-> <=> ->> !__postfix ~~ !~~ ~~* !~~* ~~~
@@ -68,8 +71,10 @@ internal static class SafeFunctions
         """);
 
     public static bool IsAggregate(JsonObject node) =>
-        node.Class() == "FUNCTION" && node.Text("function_name") is { } name
-        && (Unordered.Contains(name) || Ordered.Contains(name) || Picking.Contains(name));
+        node.Class() == "FUNCTION" && node.Text("function_name") is { } name && IsAggregate(name);
+
+    public static bool IsAggregate(string function) =>
+        Unordered.Contains(function) || Ordered.Contains(function) || Picking.Contains(function) || function == ApproximateCount;
 
     public static bool IsSameInAnyOrder(string aggregate) => Unordered.Contains(aggregate);
 

@@ -47,7 +47,7 @@ internal static class SafeSyntax
         ("COMPARE_EQUAL COMPARE_NOTEQUAL COMPARE_LESSTHAN COMPARE_LESSTHANOREQUALTO COMPARE_GREATERTHAN COMPARE_GREATERTHANOREQUALTO "
             + "COMPARE_DISTINCT_FROM COMPARE_NOT_DISTINCT_FROM", "left right"),
         ("CONJUNCTION_AND CONJUNCTION_OR OPERATOR_NOT OPERATOR_IS_NULL OPERATOR_IS_NOT_NULL OPERATOR_COALESCE COMPARE_IN COMPARE_NOT_IN "
-            + "ARRAY_CONSTRUCTOR ARRAY_EXTRACT ARRAY_SLICE STRUCT_EXTRACT", "children"),
+            + "ARRAY_CONSTRUCTOR ARRAY_EXTRACT ARRAY_SLICE STRUCT_EXTRACT GROUPING_FUNCTION", "children"),
         ("WINDOW_AGGREGATE WINDOW_ROW_NUMBER WINDOW_RANK WINDOW_RANK_DENSE WINDOW_PERCENT_RANK WINDOW_CUME_DIST WINDOW_NTILE WINDOW_LAG "
             + "WINDOW_LEAD WINDOW_FIRST_VALUE WINDOW_LAST_VALUE WINDOW_NTH_VALUE",
             "function_name children partitions orders start end start_expr end_expr offset_expr default_expr ignore_nulls filter_expr "
@@ -72,7 +72,6 @@ internal static class SafeSyntax
         ["LIMIT_PERCENT_MODIFIER"] = "takes a percentage of its rows",
         ["POSITIONAL_REFERENCE"] = "names a column by its position, as in #2",
         ["RECURSIVE_CTE_NODE"] = "has WITH RECURSIVE",
-        ["GROUPING_FUNCTION"] = "calls grouping",
         ["SHOW_REF"] = "describes or summarizes a table",
         ["expr"] = "selects columns by a pattern",
     };

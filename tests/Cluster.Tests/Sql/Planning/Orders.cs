@@ -37,12 +37,17 @@ internal sealed partial class Orders : IDisposable
     public IReadOnlyList<ResultColumn> Columns { get; }
 
     /// <summary>Converts a stream query to a batch query over the first orders. Unlike the planner, it joins with all windows.</summary>
-    public static string Batch(string query, int rows = Count) => WindowCall().Replace(query, call => $"""
-        (SELECT * FROM follow() JOIN (
-            SELECT range AS window_start, range + INTERVAL {call.Groups["span"].Captures[^1]} SECOND AS window_end
-            FROM range(TIMESTAMP '2024-02-29 23:50', TIMESTAMP '2024-03-01 00:20', INTERVAL {call.Groups["span"].Captures[0]} SECOND))
-        ON ts >= window_start AND ts < window_end)
-        """).Replace("follow()", $"(FROM orders WHERE id < {rows})", StringComparison.Ordinal);
+    public static string Batch(string query, int rows = Count) => WindowCall().Replace(query, call =>
+    {
+        var spans = call.Groups["span"].Captures.Select(span => $"INTERVAL ({span}) SECOND").Append("INTERVAL 0 SECOND").ToList();
+        var sizeAt = call.Groups[1].Value == "hop" ? 1 : 0;
+        return $"""
+            (SELECT * FROM follow() JOIN (
+                SELECT range AS window_start, range + {spans[sizeAt]} AS window_end
+                FROM range(TIMESTAMP '2024-02-29 23:50' + {spans[sizeAt + 1]}, TIMESTAMP '2024-03-01 00:20', {spans[0]}))
+            ON ts >= window_start AND ts < window_end)
+            """;
+    }).Replace("follow()", $"(FROM orders WHERE id < {rows})", StringComparison.Ordinal);
 
     public static string AsText(string query) => $"SELECT COLUMNS(*)::VARCHAR FROM ({query})";
 
@@ -79,7 +84,7 @@ internal sealed partial class Orders : IDisposable
         Folder.Dispose();
     }
 
-    [GeneratedRegex(@"(tumble|hop)\(follow\(\), ts(, INTERVAL (?<span>\d+) SECOND)+[^)]*\)")]
+    [GeneratedRegex(@"(tumble|hop)\(follow\(\), ts(, INTERVAL '?(?<span>-?\d+)'? SECOND)+[^)]*\)")]
     private static partial Regex WindowCall();
 
     [GeneratedRegex(@"^-?\d+\.\d{10,}(e.\d+)?$")]

@@ -51,6 +51,16 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             ("SELECT count(*) FROM follow() o WHERE EXISTS (FROM read_csv('shops.csv') WHERE 'u' || floor = user)", "", 1),
             ("SELECT count(*) FROM follow() JOIN (SELECT name AS shop FROM 'shops.csv' ORDER BY floor LIMIT 2) USING (shop)", "", 1),
             ($"SELECT window_end, count(*) FROM {Closing} GROUP BY ALL", "window_end", 9),
+            ("SELECT grouping(s, paid) AS g, shop AS s, count(*) FROM follow() GROUP BY CUBE (s, paid) HAVING grouping(paid) = 1 OR paid "
+                + "ORDER BY grouping(shop) DESC, 3, 2, 1 LIMIT 9", null, 18),
+            ("SELECT approx_count_distinct(id), approx_count_distinct(user) FILTER (paid), approx_count_distinct(items) FROM follow()",
+                "", 1),
+            ("SELECT shop, approx_count_distinct({p: price, t: tags}) AS n FROM follow() GROUP BY ROLLUP (shop) HAVING n > 25", null, 6),
+            ("SELECT shop FROM follow() GROUP BY shop ORDER BY approx_count_distinct(weight), shop LIMIT 3", "shop", 6),
+            ("SELECT window_start, window_end, approx_count_distinct(ts) FROM tumble(follow(), ts, INTERVAL 60 SECOND, "
+                + "INTERVAL 25 SECOND, lateness => INTERVAL 20 SECOND) GROUP BY ALL", "window_start window_end", 9),
+            ("SELECT window_end, count(*) FROM hop(follow(), ts, INTERVAL 60 SECOND, INTERVAL 150 SECOND, INTERVAL '-70' SECOND) "
+                + "GROUP BY ALL", "window_end", 11),
         ],
         async expected =>
         {
@@ -128,6 +138,8 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             ("FROM tumble(follow(), id, INTERVAL 1 DAY)", "type BIGINT"),
             ("FROM tumble(follow(), ts, INTERVAL 1 MONTH)", "without months"),
             ("FROM tumble(follow(), ts, 60)", "positive interval"),
+            ("FROM tumble(follow(), ts, INTERVAL 1 DAY, INTERVAL 1 MONTH)", "offset must be an interval"),
+            ("FROM tumble(follow(), ts, INTERVAL 1 DAY, offset => INTERVAL 6 HOUR)", "after its size, without a name"),
             ("FROM hop(follow(), ts, INTERVAL 1 DAY, INTERVAL 1 HOUR)", "times its step"),
             ($"SELECT list_sort(list(id)[:2]) FROM {Closing} GROUP BY window_end", "order in which rows arrive"),
             ($"FROM {Closing}", "remove lateness"),
@@ -166,6 +178,27 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
         _orders.Run($"CREATE TABLE \"{ContinuousPlan.SourceTable}\" AS FROM (VALUES ('1969-12-31T12:00:00+02:00'), (NULL)) AS t(shop)");
 
         Assert.Equal(["1969-12-31 09:00:00", "1969-12-31 10:00:00", "NULL"], _orders.Lines(plan.Partial));
+    }
+
+    [LongFact]
+    public async Task Sketches_OfManyValues_StaySmall_AndGiveDuckDbsEstimate()
+    {
+        const string Query = "SELECT items, approx_count_distinct(id), approx_count_distinct(user) FROM follow() GROUP BY items";
+        const string Source = $"\"{ContinuousPlan.SourceTable}\"", Parts = $"\"{ContinuousPlan.PartsTable}\"";
+        var plan = await PlanAsync(Query);
+        _orders.Run($"""
+            CREATE TABLE {Source} AS SELECT range AS id, 'u' || range AS user, ln(range)::INTEGER AS items FROM range(1, 200000);
+            CREATE TABLE {Parts} AS {plan.Partial};
+            CREATE OR REPLACE TABLE {Parts} AS {plan.Combine}
+            """);
+
+        Assert.Equal(_orders.Lines(Query.Replace("follow()", Source, StringComparison.Ordinal)), _orders.Lines(plan.Final!));
+        Assert.Equal(64, _orders.Number($"SELECT max(len(#2)) FROM {Parts}"));
+
+        // A DuckDB with another hash would count the values in stored sketches again.
+        Assert.Equal(
+            ["4717996019076358352 | 15346552684769186138 | 7780884846082999442"],
+            _orders.Lines("SELECT hash(1), hash('u1'), hash('a longer string')"));
     }
 
     [LongFact]

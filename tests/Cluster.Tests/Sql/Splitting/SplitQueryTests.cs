@@ -70,6 +70,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         + "110 ORDER BY 1 LIMIT 5",
         true)]
     [InlineData("SELECT carrier, is_late, count(*), sum(price), count(DISTINCT origin) FROM 'trips' GROUP BY ROLLUP (carrier, is_late)")]
+    [InlineData("SELECT carrier, grouping(is_late, carrier), count(*) FROM 'trips' GROUP BY CUBE (carrier, is_late)")]
     [InlineData(
         "SELECT id % 3001 AS part, count(*) AS n, sum(price) AS total FROM 'trips' GROUP BY part HAVING n > 1 ORDER BY total DESC, "
         + "part LIMIT 20 OFFSET 7",
@@ -210,6 +211,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT sum(id // 2.) FROM 'trips'", "a literal of type DECIMAL")]
     [InlineData("SELECT 1 FROM 'trips' GROUP BY ()", "groups by nothing")]
     [InlineData("SELECT count(*) FROM 'trips' GROUP BY GROUPING SETS ((), ())", "grouping sets")]
+    [InlineData("SELECT carrier, approx_count_distinct(origin) FROM 'trips' GROUP BY carrier", "cannot be merged")]
     [InlineData("SELECT * FROM 'flights.parquet' GROUP BY 1, 2, 3", "by a pattern")]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier QUALIFY rank() OVER (ORDER BY carrier) = 1", "QUALIFY")]
     [InlineData("SELECT * REPLACE (-id AS id) FROM 'trips' ORDER BY id LIMIT 3", "REPLACE or RENAME")]

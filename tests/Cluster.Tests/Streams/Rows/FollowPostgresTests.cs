@@ -43,6 +43,25 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
     }
 
     [LongFact]
+    public async Task Subtotals_OfTheLastHour_FollowChangesAndTheClock()
+    {
+        const string Query = "SELECT concat(city, ' ', grouping(city), ' ', count(*)) AS line FROM visits "
+            + "WHERE ts > now() - INTERVAL '1 hour' GROUP BY ROLLUP (city)";
+        await ExecuteAsync("""
+            CREATE TABLE visits (id int PRIMARY KEY, city text, ts timestamptz);
+            INSERT INTO visits SELECT i, (ARRAY['Cork', 'Oslo'])[i % 3], now() - i * INTERVAL '13 minutes' FROM generate_series(1, 9) i
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} AS {Query.Replace("visits", "follow_postgres('shop', 'visits')")}");
+        await EqualsPostgresAsync(Query, $"FROM {Name}");
+        await ExecuteAsync("UPDATE visits SET ts = 'infinity' WHERE id = 8; DELETE FROM visits WHERE id IN (1, 9)");
+        await EqualsPostgresAsync(Query, $"FROM {Name}");
+
+        await ExecuteAsync("UPDATE visits SET ts = now() - INTERVAL '59 minutes 58 seconds'");
+        await Sql.BecomesAsync($"FROM {Name}", " 1 0");
+        await EqualsPostgresAsync(Query, $"FROM {Name}");
+    }
+
+    [LongFact]
     public async Task Row_ThatTheQueryFailsOn_HoldsTheWholeResultUntilItIsCorrected()
     {
         await ExecuteAsync("CREATE TABLE codes (id int PRIMARY KEY, code text); INSERT INTO codes VALUES (0, '1')");

@@ -47,6 +47,10 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             + "FROM follow(), unnest(tags) t(tag) WHERE id IN (SELECT 2 * id FROM other())",
         "SELECT v.n, count(*) AS same FROM (SELECT {n: ['a, \"b', NULL, 'NULL', ' ', shop]} AS v, id FROM follow()) "
             + "SEMI JOIN other() USING (id) GROUP BY v",
+        "SELECT shop, weight // 10 AS w, grouping(w, shop) AS g, median(price) AS m, count(*) FILTER (paid AND items > 0) AS n "
+            + "FROM follow() GROUP BY ROLLUP (shop, w) HAVING grouping(w) = 1 OR n > 0",
+        "SELECT o.paid, p.shop, grouping(p.shop) AS g, count(*) AS n, approx_count_distinct(o.user) AS users "
+            + "FROM follow() o JOIN other() p ON o.id = p.id + 100 GROUP BY GROUPING SETS ((o.paid), (), (p.shop, o.paid), ())",
     ]);
 
     [LongestFact]
@@ -76,6 +80,8 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             + "FROM tumble(u, ts, INTERVAL 30 SECOND) GROUP BY window_start",
         $"{Both}, m AS (SELECT window_start AS ts, count(*) AS n FROM tumble(o, ts, INTERVAL 10 SECOND) GROUP BY 1) "
             + "SELECT concat(window_end, ' ', max(n)) AS line FROM tumble(m, ts, INTERVAL 60 SECOND) GROUP BY window_end",
+        $"{Both}SELECT concat_ws(' ', window_start, shop, grouping(shop), approx_count_distinct(id)) AS line "
+            + "FROM hop(o, ts, INTERVAL 30 SECOND, INTERVAL 60 SECOND, INTERVAL 7 SECOND) GROUP BY window_start, ROLLUP (shop)",
         $"{Both}SELECT concat_ws(' ', user, window_start, window_end, count(*)) AS line "
             + "FROM session(o, ts, INTERVAL 30 SECOND, key => user) GROUP BY user, window_start, window_end");
 
@@ -120,7 +126,19 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             ("SELECT id + 1 AS id, median(price) FROM follow() GROUP BY id + 1 HAVING id + 1 > 2", "another alias"),
             ("FROM follow() WHERE EXISTS (SELECT n AS items FROM (SELECT id AS n FROM other()) WHERE n = id AND items = 1)", "items"),
             ("FROM follow() EXCEPT FROM other()", "EXCEPT"),
-            ("SELECT median(id) FROM follow() GROUP BY ROLLUP (shop)", "subtotals"),
+            ("SELECT shop, median(id) FROM follow() o GROUP BY ROLLUP (o.shop, 1, shop || '', o.shop || '')", "in two ways"),
+            ("KEEP 1 DAY AS SELECT count(*) FROM follow() GROUP BY ROLLUP (shop)", "subtotals would still count"),
+            ("SELECT now() - ts FROM follow() WHERE ts > now()", "now changes"),
+            ("FROM follow() WHERE ts > now() OR paid", "with AND"),
+            ("FROM follow() WHERE ts <> current_date", "current_date changes"),
+            ("FROM follow() JOIN (FROM 'shops.csv' WHERE today() > DATE '2024-01-01' + floor::INT) ON name = shop", "today changes"),
+            ("SELECT 1 FROM follow() HAVING count(*) FILTER (ts > now()) > 0", "now changes"),
+            ("FROM follow() WHERE ts > now() - INTERVAL 1 MONTH", "without months"),
+            ("FROM follow() WHERE ts > ago(to_hours((9 * random())::INT))", "Use hash"),
+            ("FROM follow() WHERE items = hour(now())", "cannot tell when"),
+            ("FROM follow() WHERE shop = current_date", "type VARCHAR"),
+            ("FROM follow() o WHERE EXISTS (FROM other() p WHERE p.id = o.id AND o.ts > now())", "its own FROM"),
+            ("INTO 'out.csv' AS SELECT id FROM follow() WHERE ts > now()", "CHANGES AS"),
             ("SELECT DISTINCT ON (random()) id FROM follow() ORDER BY id", "Use hash"),
             ("SELECT DISTINCT ON (shop) id FROM follow()", "Add ORDER BY"),
             ("FROM follow() ORDER BY id", "Add LIMIT"),
@@ -129,7 +147,9 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             ("FROM follow_view('absent')", "No stream has a view"),
         ],
         async refused => Assert.Contains(
-            refused.Reason, (await Assert.ThrowsAsync<SqlFailedException>(() => CreateAsync($"AS {refused.Query}"))).Message,
+            refused.Reason,
+            (await Assert.ThrowsAsync<SqlFailedException>(
+                () => CreateAsync(refused.Query[..4] is "KEEP" or "INTO" ? refused.Query : $"AS {refused.Query}"))).Message,
             StringComparison.Ordinal));
 
     /// <summary>The batch form of a query. It finds sessions in another way than the planner: by the gaps around each order.</summary>
@@ -158,7 +178,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
     [GeneratedRegex(@"\bp\b")]
     private static partial Regex ReadsBoth();
 
-    [GeneratedRegex(@"ROLLUP|max\(n\) FROM g|b\.n > a\.n")]
+    [GeneratedRegex(@"max\(n\) FROM g|b\.n > a\.n")]
     private static partial Regex NeedsAllRows();
 
     private async Task<StreamJob> CreateAsync(string rest)

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Sql;
 using Cluster.Streams;
@@ -17,7 +16,7 @@ public sealed class SpreadStateTests : IAsyncDisposable
     /// <summary>One query for each way in which silos share a result. The first has too few keys for that.</summary>
     private static readonly (string Query, bool HasSink)[] Streams =
     [
-        ("SELECT n, count(*) AS c FROM EVENTS GROUP BY n", true),
+        ("SELECT n, count(*) AS c, approx_count_distinct(k) AS d FROM EVENTS GROUP BY n", true),
         ("SELECT k, count(*) AS c FROM EVENTS GROUP BY k HAVING sum(n) % 20 = 1", true),
         ("SELECT k, sum(n / 4) AS c FROM EVENTS GROUP BY k HAVING sum(n) % 20 = 1", true),
         ("SELECT k, count(*) AS c FROM EVENTS GROUP BY k ORDER BY sum(n) DESC, k LIMIT 7 OFFSET 2", true),
@@ -146,23 +145,8 @@ public sealed class SpreadStateTests : IAsyncDisposable
             if (hasSink)
             {
                 var final = _referee.Lines(query.Contains("MINUTES") ? $"{rows} WHERE m < (SELECT minute(max(t)) FROM EVENTS)" : rows);
-                await Eventually.GivesAsync(() => Task.FromResult(ReadSink(i)), final.SequenceEqual);
+                await Eventually.GivesAsync(() => Task.FromResult(SinkChanges.Apply(SinkOf(i))), final.SequenceEqual);
             }
         }
-    }
-
-    private List<string> ReadSink(int stream)
-    {
-        var rows = new List<string>();
-        foreach (var line in File.Exists(SinkOf(stream)) ? File.ReadAllText(SinkOf(stream)).Split('\n').SkipLast(1) : [])
-        {
-            var row = JsonNode.Parse(line)!.AsObject();
-            var isRemoved = (int?)row["op"] == -1;
-            row.Remove("op");
-            rows.AddRange(isRemoved ? [] : [row.ToJsonString()]);
-            Assert.True(!isRemoved || rows.Remove(row.ToJsonString()), line);
-        }
-
-        return [.. rows.Order(StringComparer.Ordinal)];
     }
 }

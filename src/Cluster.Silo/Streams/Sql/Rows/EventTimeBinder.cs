@@ -10,7 +10,8 @@ namespace Cluster.Silo.Streams.Sql.Rows;
 internal sealed class EventTimeBinder(PlanningSession session, Expressions expressions, JsonObject call, Scope scope)
 {
     public const string Usage = "Write tumble(rows, time, size), hop(rows, time, every, size), session(rows, time, gap, key => column) "
-        + "or watermark(source, time, lateness => INTERVAL 5 SECOND). A window over a source also takes lateness, and then idle.";
+        + "or watermark(source, time, lateness => INTERVAL 5 SECOND). An offset may follow a size. "
+        + "A window over a source also takes lateness, and then idle.";
 
     private readonly string _function = call["function"].Text("function_name")!;
     private readonly ILookup<string, JsonNode> _arguments =
@@ -44,11 +45,12 @@ internal sealed class EventTimeBinder(PlanningSession session, Expressions expre
             return (rows, columns);
 
         var (start, end) = (expressions.NewColumn(), expressions.NewColumn());
-        var (size, every) = await TimeWindows.SizesAsync(unnamed, session);
+        var (size, every, offset) = await TimeWindows.SizesAsync(_function, unnamed, session);
         if (_function == "session")
             return (await SessionsAsync(rows, time, start, end, size), [.. columns, start, end]);
 
-        rows = new Projection(rows, new() { [start] = TimeWindows.StartOf($"epoch_us({time})", size, every) }) { Unnested = [start] };
+        var starts = TimeWindows.StartOf($"epoch_us({time})", size, every, offset);
+        rows = new Projection(rows, new() { [start] = starts }) { Unnested = [start] };
         rows = new Projection(rows, new() { [end] = $"{start} + {TimeWindows.Interval(size)}" })
         {
             NewLags = rows.Lags.TryGetValue(time, out var lag) ? new() { [start] = lag + size - 1, [end] = lag - 1 } : [],
@@ -59,7 +61,7 @@ internal sealed class EventTimeBinder(PlanningSession session, Expressions expre
     private void Check(int unnamed)
     {
         string[] options = ["LATENESS", "IDLE", _function == "session" ? "KEY" : ""];
-        if (unnamed != _function switch { "watermark" => 1, "hop" => 3, _ => 2 }
+        if (!TimeWindows.TakesUnnamed(_function, unnamed)
             || _arguments.Any(named => named.Key != "" && (!options.Contains(named.Key) || named.Count() > 1))
             || (!_arguments.Contains("LATENESS") && (_arguments.Contains("IDLE") || _function == "watermark"))
             || _arguments.SelectMany(values => values).SelectMany(Tree.Nodes)

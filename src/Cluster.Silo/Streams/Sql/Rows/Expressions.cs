@@ -57,6 +57,9 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
 
     public async Task<string> TextAsync(JsonNode value)
     {
+        if (CurrentTime.ClockIn(value) is { } clock)
+            throw Repeatable.Changing(clock);
+
         foreach (var query in value.Nodes().Where(node => node.Class() == "SUBQUERY" && !node.Above().Any(Tree.IsQuery)))
         {
             if (tree.HasSource(query["subquery"]!))
@@ -97,6 +100,11 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
         var projection = new Projection(rows, added.ToDictionary(pair => pair.Value, pair => pair.Key)) { Unnested = [.. unnested] };
         return (added.Count == 0 ? rows : projection, [.. columns]);
     }
+
+    /// <summary>Applies one of the conditions that AND connects in WHERE or HAVING.</summary>
+    public async Task<Relation> FilterAsync(Relation rows, JsonObject condition) => CurrentTime.ClockIn(condition) is null
+        ? rows.Where(await ConditionAsync(condition))
+        : await new CurrentTime(session, this).FilterAsync(rows, condition);
 
     public async Task<Condition> ConditionAsync(JsonObject condition)
     {

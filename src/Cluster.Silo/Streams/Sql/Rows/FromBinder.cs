@@ -127,8 +127,13 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
                         ? column with { NeedsTable = true }
                         : column);
                 var both = new Scope(rows, [.. inner.Columns, .. outer]);
-                var matches = await ConditionsAsync(Expressions.Split(query["where_clause"]).Select(both.Resolve));
-                rows = new JoinRelation(test == condition ? "SEMI" : "ANTI", false, rows, inner.Rows, matches);
+                var byTime = Expressions.Split(query["where_clause"]).Select(both.Resolve)
+                    .ToLookup(part => CurrentTime.ClockIn(part) is not null);
+                var found = inner.Rows;
+                foreach (var part in byTime[true])
+                    found = await _expressions.FilterAsync(found, part);
+
+                rows = new JoinRelation(test == condition ? "SEMI" : "ANTI", false, rows, found, await ConditionsAsync(byTime[false]));
             }
             else if (condition.Text("subquery_type") == "ANY" && tree.HasSource(query!)
                 && await BindAsync(query!) is (var values, [var value]))
@@ -138,7 +143,7 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
             }
             else
             {
-                rows = rows.Where(await _expressions.ConditionAsync(scope.Resolve(condition)));
+                rows = await _expressions.FilterAsync(rows, scope.Resolve(condition));
             }
         }
 

@@ -13,6 +13,14 @@ internal sealed record Condition(string Sql)
 
     /// <summary>Each says that one time column is at most some microseconds after another.</summary>
     public (string Column, string Other, long After)[] Bounds { get; init; } = [];
+
+    /// <summary>If <see cref="Sql"/> is a time that is compared with the current one: when a row begins to pass, or null.</summary>
+    public string? From { get; init; }
+
+    /// <summary>When such a row ceases to pass, or null. Both are in Unix microseconds.</summary>
+    public string? Until { get; init; }
+
+    public bool ReadsClock => (From ?? Until) is not null;
 }
 
 /// <summary>A join whose kind is INNER, LEFT, FULL, SEMI or ANTI.</summary>
@@ -52,11 +60,16 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
         where Left.Covers(pair.Left) && Right.Covers(pair.Right)
         select pair;
 
-    /// <summary>Filters before the join where that gives the same rows, so that fewer are kept.</summary>
+    /// <summary>
+    /// Filters before the join where that gives the same rows, so that fewer are kept. A <see cref="TimeFilter"/> has no watermark, so it
+    /// stays after a join that a watermark frees.
+    /// </summary>
     public override Relation Where(Condition condition) =>
-        Kind != "FULL" && Left.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left.Where(condition), Right, Conditions)
+        condition.ReadsClock && ExpiresAt is not [null, null] ? base.Where(condition)
+        : Kind != "FULL" && Left.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left.Where(condition), Right, Conditions)
         : !IsInner || IsRowWise ? base.Where(condition)
         : Right.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left, Right.Where(condition), Conditions)
+        : condition.ReadsClock ? base.Where(condition)
         : new JoinRelation(Kind, IsAsOf, Left, Right, [.. Conditions, condition]);
 
     /// <summary>A side's rows are reached by their own changes, and by those of the other side within the bounds.</summary>

@@ -39,7 +39,8 @@ internal abstract partial record Relation
 
     public Dictionary<string, long> LagsOf(string?[] columns) => Lags.Where(lag => columns.Contains(lag.Key)).ToDictionary();
 
-    public virtual Relation Where(Condition condition) => new Filter(this, condition.Sql);
+    public virtual Relation Where(Condition condition) =>
+        condition.ReadsClock ? new TimeFilter(this, [condition]) : new Filter(this, condition.Sql);
 
     private static IEnumerable<string> ColumnsIn(string? expression) => ColumnName().Matches(expression ?? "").Select(match => match.Value);
 
@@ -80,6 +81,25 @@ internal abstract record RowWise(Relation Input) : Relation
 internal sealed record Filter(Relation Input, string Condition) : RowWise(Input)
 {
     public override bool HasAtMostOneRow => Input.HasAtMostOneRow;
+
+    /// <summary>A time filter goes below this one if it can free the state of a join there.</summary>
+    public override Relation Where(Condition condition) => condition.ReadsClock && Input.Where(condition) is not TimeFilter and var below
+        ? new Filter(below, Condition)
+        : base.Where(condition);
+}
+
+/// <summary>Has the rows that pass some comparisons with the current time. A row can enter or leave at any watermark.</summary>
+internal sealed record TimeFilter(Relation Input, Condition[] Conditions) : Relation
+{
+    public override IEnumerable<string> Columns => Input.Columns;
+
+    public override bool IsAppendOnly => Input.IsAppendOnly && Array.TrueForAll(Conditions, condition => condition.Until is null);
+
+    public override bool HasAtMostOneRow => Input.HasAtMostOneRow;
+
+    /// <summary>Other conditions come first, so that fewer rows are kept.</summary>
+    public override Relation Where(Condition condition) =>
+        condition.ReadsClock ? new TimeFilter(Input, [.. Conditions, condition]) : new TimeFilter(Input.Where(condition), Conditions);
 }
 
 /// <summary>Adds columns.</summary>
@@ -113,6 +133,9 @@ internal sealed record AggregateCall(string Name, string Function, string Sql, s
 
 internal sealed record Aggregation(Relation Input, string[] Keys, AggregateCall[] Calls) : Relation
 {
+    /// <summary>Whether an input row is in several groups, as with ROLLUP.</summary>
+    public bool HasSubtotals { get; init; }
+
     public override IEnumerable<string> Columns => Keys.Concat(Calls.Select(call => call.Name));
 
     public override Dictionary<string, long> Lags { get; } = Input.LagsOf(Keys);

@@ -4,7 +4,7 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Silo.Streams.Sql.Rows;
 
-/// <summary>Cuts a relation into steps. A step begins at a source, a join, a group or a partition, and ends before the next one.</summary>
+/// <summary>Cuts a relation into steps. A step begins at a source or at an operator with state, and ends before the next one.</summary>
 internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
 {
     private const string Tag = StepWriter.Tag;
@@ -26,6 +26,8 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
             case Filter filter:
                 return (await OpenAsync(filter.Input, [.. used, filter.Condition]))
                     .ConvertAll(step => step.Select(used, $"WHERE {filter.Condition}"));
+            case TimeFilter filter:
+                return [await OpenAsync(filter, used)];
             case Projection projection:
                 var items = used.Union(projection.Unnested).Select(name => $"{projection.Values.GetValueOrDefault(name, name)} AS {name}")
                     .ToList();
@@ -63,6 +65,29 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
 
         var table = source.Input ??= writer.AddTable(0, [.. source.Source.Columns.Select(one => (SqlText.Identifier(one.Name), one.Type))]);
         return new($"SELECT {Tag}{items} FROM {StepWriter.NameOf(table)}", new(RowStepKind.Map, [table]));
+    }
+
+    private async Task<OpenStep> OpenAsync(TimeFilter filter, string[] used)
+    {
+        string[] times = [.. filter.Conditions.Select(condition => condition.Sql).Distinct()];
+        var input = await OpenAsync(filter.Input, [.. used, .. times]);
+        if ((await writer.TypesAsync(input[0].Sql, times)).FirstOrDefault(one => one != "DATE" && !EventTimeBinder.IsTimestamp(one))
+            is { } type)
+        {
+            throw Refusal.Of($"it compares the current time with a value of type {type}", "Cast that value to TIMESTAMPTZ.");
+        }
+
+        const string From = "\"cluster from\"", Until = "\"cluster until\"";
+        var starts = filter.Conditions.Select(one => one.From).OfType<string>().Append("0");
+        var ends = filter.Conditions.Select(one => one.Until).OfType<string>().Append("NULL");
+        input = input.ConvertAll(step => step.Select(
+            [$"greatest({string.Join(", ", starts)}) AS {From}", $"least({string.Join(", ", ends)}) AS {Until}", .. used],
+            $"WHERE {string.Join(" AND ", times.Select(time => $"({time}) IS NOT NULL"))}"));
+        string[] columns = [From, .. used];
+        var all = await writer.EndAsync(input, [], Until, columns, RowExpiry.Never);
+        var passing = writer.AddTable(0, [.. columns.Zip(await writer.TypesAsync(input[0].Sql, columns))]);
+        writer.AddClock(all, passing);
+        return Reading(RowStepKind.Map, passing).Select(used);
     }
 
     private async Task<List<OpenStep>> OpenAsync(JoinRelation join, string[] used)
@@ -111,6 +136,13 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
         var sums = SignedSums.Of(
             calls, await writer.TypesAsync(input[0].Sql, calls.Select(call => call.Argument ?? "1")), groups.Input.IsAppendOnly);
         var expiry = ExpiryOf(groups, groups.Input, groups.FinalAt, groups.Keys.Length > 0, keepsRows: sums is null);
+        if (groups.HasSubtotals && expiry >= RowExpiry.Forget)
+        {
+            throw Refusal.Of(
+                "KEEP would remove groups, but their subtotals would still count the events",
+                "Remove KEEP, and filter by the current time, as in WHERE ts > now() - INTERVAL 1 DAY.");
+        }
+
         var table = await writer.EndAsync(input, keys, groups.FinalAt, columns, expiry);
 
         var step = Reading(sums is null ? RowStepKind.Recompute : RowStepKind.Sum, table);

@@ -64,6 +64,7 @@ internal sealed record Scope(Relation Rows, IReadOnlyList<ScopeColumn> Columns)
             : names.Length > 1 && Find(names[0], names[1]) is { } qualified ? WithFields(qualified, names[2..])
             : Find(null, names[0]) is { } plain ? WithFields(plain, names[1..])
             : names is [var alias] && Aliases.TryGetValue(alias, out var item) ? item
+            : Repeatable.ClockOf(expression) is { } clock ? Tree.Call(clock)
             : throw Refusal.Of($"{string.Join('.', names)} is not a column here", "Name single columns, and move subqueries to FROM.");
 
         // These functions name a field after its column.

@@ -88,37 +88,35 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
 
     private async Task AggregateAsync(List<JsonObject> items)
     {
-        if (query["group_sets"] is JsonArray { Count: > 1 })
-        {
-            throw Refusal.Of(
-                "it keeps rows by key, and has ROLLUP, CUBE or GROUPING SETS", "Compute the subtotals when you query the view.");
-        }
-
         var having = query["having"] is { } condition ? scope.Resolve(condition) : null;
         var groups = query.Text("aggregate_handling") == "FORCE_AGGREGATES"
             ? items.FindAll(item => Expressions.HasColumns(item)
                 && !item.NodesOutsideSubqueries().Any(node => SafeFunctions.IsAggregate(node) || node.Class() == "WINDOW"))
             : [.. query.Items("group_expressions")
                 .Select(group => group.IntegerValue() is { } at ? items[(int)at - 1] : scope.Resolve(group))];
-        var calls = _values.Append(having).SelectMany(Tree.NodesOutsideSubqueries).Where(SafeFunctions.IsAggregate)
-            .DistinctBy(Expressions.KeyOf);
-        if (groups.Count == 0 && having is null && !calls.Any() && query["group_sets"] is not JsonArray { Count: 1 })
+        var nodes = _values.Append(having).SelectMany(Tree.NodesOutsideSubqueries);
+        var calls = nodes.Where(SafeFunctions.IsAggregate).DistinctBy(Expressions.KeyOf);
+        if (groups.Count == 0 && having is null && !calls.Any() && query["group_sets"] is not JsonArray { Count: > 0 })
             return;
 
         var (input, keys) = await expressions.ProjectAsync(_rows, groups);
-        var computed = groups.Zip(keys).Where(group => Expressions.HasColumns(group.First))
+        var sets = new GroupingSets(expressions, query, groups, (input, keys));
+        var computed = groups.Zip(sets.Keys).Where(group => Expressions.HasColumns(group.First))
             .Select(group => (Expressions.KeyOf(group.First), group.Second)).DistinctBy(group => group.Item1).ToDictionary();
         var aggregates = new List<AggregateCall>();
-        foreach (var call in calls)
+        foreach (var (key, call) in calls.Select(call => (Expressions.KeyOf(call), sets.OverInput(call))))
         {
             var value = call.Items("children").DefaultIfEmpty(Tree.Constant(1)).ToList() is [var only] && !(bool)call["distinct"]!
                 ? only.Named("")
                 : null;
             value = value is not null && call["filter"] is { } filter ? Tree.If(filter.DeepClone(), value, Tree.Null()) : value;
             aggregates.Add(new(
-                computed[Expressions.KeyOf(call)] = expressions.NewColumn(), call.Text("function_name")!, await expressions.TextAsync(call),
+                computed[key] = expressions.NewColumn(), call.Text("function_name")!, await expressions.TextAsync(call),
                 value is null ? null : await expressions.TextAsync(value)));
         }
+
+        var groupings = nodes.Where(node => node.Type() == "GROUPING_FUNCTION").DistinctBy(Expressions.KeyOf)
+            .ToDictionary(call => computed[Expressions.KeyOf(call)] = expressions.NewColumn(), sets.ValueOf);
 
         // The name of a column that is not grouped can only mean an alias.
         var aliases = scope.Columns.Where(column => !keys.Contains(column.Column) && scope.Aliases.ContainsKey(column.Name))
@@ -130,8 +128,9 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
         }
 
         _values = _values.ConvertAll(value => Replace(value, computed, aliases));
-        _rows = new Aggregation(input, [.. keys.Distinct()], [.. aggregates]);
-        _rows = having is null ? _rows : new Filter(_rows, await expressions.TextAsync(Replace(having, computed, aliases)));
+        _rows = groupings.Count == 0 ? sets.Aggregate([.. aggregates]) : new Projection(sets.Aggregate([.. aggregates]), groupings);
+        foreach (var part in Expressions.Split(having is null ? null : Replace(having, computed, aliases)))
+            _rows = await expressions.FilterAsync(_rows, part);
     }
 
     private static JsonObject Replace(JsonObject value, Dictionary<string, string> computed, Dictionary<string, JsonObject> aliases) =>

@@ -1,4 +1,5 @@
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Tables;
 using Cluster.Streams.Pipelines;
 
@@ -11,7 +12,7 @@ internal sealed class SignedSums
 {
     private const string Count = $"{StepWriter.Tag}::BIGINT";
 
-    private readonly List<(string Name, string Value, string Merge)> _totals = [];
+    private readonly List<(string Name, string Value, Func<string, string> Merge)> _totals = [];
 
     private SignedSums() => HasRows = $"sum({Total(Count)}) <> 0";
 
@@ -22,7 +23,7 @@ internal sealed class SignedSums
     /// <summary>What one changed row adds.</summary>
     public IEnumerable<string> OfRow => _totals.Select(total => $"{total.Value} AS {total.Name}");
 
-    public IEnumerable<string> Merged => _totals.Select(total => $"{total.Merge}({total.Name}) AS {total.Name}");
+    public IEnumerable<string> Merged => _totals.Select(total => $"{total.Merge(total.Name)} AS {total.Name}");
 
     public List<string> Results { get; } = [];
 
@@ -52,7 +53,9 @@ internal sealed class SignedSums
             "count" or "count_star" => $"coalesce({Values()}, 0)",
             "sum" when wide is not null => $"CASE WHEN {Values()} > 0 THEN {Sum()} END",
             "avg" or "mean" when wide is not null => $"{Sum()}::DOUBLE / nullif({Values()}, 0)",
-            "min" or "max" or "bool_and" or "bool_or" when isAppendOnly => Total(value, function),
+            "min" or "max" or "bool_and" or "bool_or" when isAppendOnly => Total(value, total => $"{function}({total})"),
+            SafeFunctions.ApproximateCount when isAppendOnly =>
+                DistinctSketch.EstimateOf(Total($"[{DistinctSketch.CodeOf(value)}]", DistinctSketch.MergeOf)),
             _ => null,
         };
 
@@ -61,9 +64,9 @@ internal sealed class SignedSums
         string Sum() => Total($"{value}::{wide} * {Count}");
     }
 
-    private string Total(string value, string merge = "sum")
+    private string Total(string value, Func<string, string>? merge = null)
     {
-        _totals.Add((FormattableString.Invariant($"\"cluster total {_totals.Count}\""), value, merge));
+        _totals.Add((FormattableString.Invariant($"\"cluster total {_totals.Count}\""), value, merge ?? (total => $"sum({total})")));
         return _totals[^1].Name;
     }
 }

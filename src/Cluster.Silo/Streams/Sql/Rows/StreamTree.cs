@@ -61,6 +61,16 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
     private static bool IsWindow(JsonNode? call) => WindowFunctions.Contains(call.Text("function_name"));
 
+    /// <summary>Hides the clocks in conditions on sources from the check. Each becomes a <see cref="TimeFilter"/> or is refused.</summary>
+    private static void HideTimeFilters(JsonNode query)
+    {
+        var clocks = query.Nodes().Where(select => select["from_table"].Nodes().Any(table => IsSource(table["function"])))
+            .SelectMany(select => select["where_clause"].NodesOutsideSubqueries().Concat(select["having"].NodesOutsideSubqueries()))
+            .Where(node => Repeatable.ClockOf(node) is not null);
+        foreach (var clock in clocks.ToList())
+            clock.ReplaceWith(Tree.Call("row", [.. clock.Items("children").Select(argument => argument.DeepClone())]));
+    }
+
     /// <summary>The table that the first argument of a window function names.</summary>
     private static JsonObject TableOf(JsonObject? argument)
     {
@@ -117,6 +127,7 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
         // The check knows neither DISTINCT ON nor windows, so it gets their expressions in a select list.
         var copy = Root.DeepClone();
+        HideTimeFilters(copy);
         var targets = copy.Nodes().Select(node => node["distinct_on_targets"]).OfType<JsonArray>().ToList();
         var expressions = targets.SelectMany(list => list)
             .Concat(WindowCalls.Values.SelectMany(QueryTree.Options).Select(one => one.Value));

@@ -27,6 +27,9 @@ internal sealed record RowPlan(RowTablePlan[] Tables, RowStep[] Steps, RowSource
 
     [JsonIgnore]
     public bool Changes => !IsAppendOnly && Tables[^1].Expiry == RowExpiry.Never;
+
+    [JsonIgnore]
+    public bool ReadsClock => Array.Exists(Steps, step => step.Kind == RowStepKind.Clock);
 }
 
 /// <summary>The input of a step.</summary>
@@ -36,7 +39,12 @@ internal sealed record RowPlan(RowTablePlan[] Tables, RowStep[] Steps, RowSource
 /// The select list that gives the tag and the columns their types and names, from the strings c0, c1 and so on.
 /// </param>
 /// <param name="Expiry">When rows leave. A join drops single rows, and other steps drop whole keys.</param>
-internal sealed record RowTablePlan(int Keys, int Columns, string Select, RowExpiry Expiry = RowExpiry.Never);
+internal sealed record RowTablePlan(int Keys, int Columns, string Select, RowExpiry Expiry = RowExpiry.Never)
+{
+    /// <summary>Whether a row's hash is its key, which spreads rows that have none over the silos.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsKeyedByRow { get; init; }
+}
 
 internal enum RowExpiry
 {
@@ -83,6 +91,9 @@ internal enum RowStepKind
 
     /// <summary>Gets the rows of each <see cref="JoinCase"/>, tagged with its signed number.</summary>
     Join,
+
+    /// <summary>Has no query. It passes on each row while the clock is at or after the row's first column, and before its time.</summary>
+    Clock,
 }
 
 /// <summary>A source of a <see cref="RowPlan"/>.</summary>

@@ -119,6 +119,12 @@ internal sealed class RowQueryState : OperatorState, ISqlState
         var (shuffle, stop) = (new RowShuffle(Exchange, _flow.Run.Share.Owners), _flow.Run.Stopping);
         var runner = _flow.Run.Services!.GetRequiredService<IStepRunners>().RunnerOf(_flow.Code);
         var epoch = NewEpoch(isFirst: shuffle.Owns([]) && _started.Count == 0);
+        if (_plan.ReadsClock)
+        {
+            // One silo's clock counts. Otherwise a row could pass both ts > now() and ts <= now(), on different silos.
+            epoch = epoch with { Now = await shuffle.RunAsync([], [], shuffle.Owns([]) ? epoch.Now : 0, stop).ConfigureAwait(false) };
+        }
+
         _started.AddAll(epoch.IsFirst ? [new([], [], 1)] : []);
         var late = ReadBlocks(epoch.Changes);
         await _sources.ApplyAsync(epoch.Changes, shuffle, stop).ConfigureAwait(false);

@@ -64,7 +64,8 @@ internal static class StepLines
 
         values = TextValues.Skip(values, 2);
         var row = TextValues.Skip(values, plan.Tables[table].Keys);
-        var key = table == plan.Result && row.Length == values.Length ? CountedRow.HashOf(row) : values[..^row.Length].ToArray();
+        var isHashed = table == plan.Result ? row.Length == values.Length : plan.Tables[table].IsKeyedByRow;
+        var key = isHashed ? CountedRow.HashOf(row) : values[..^row.Length].ToArray();
         return new(table, tag, time, new(key, row.ToArray(), 1));
     }
 }

@@ -30,10 +30,11 @@ internal abstract class StepState
     {
         RowStepKind.Map => new MapState(plan, step, store),
         RowStepKind.Join => new JoinStepState(plan, step, store),
+        RowStepKind.Clock => new ClockStepState(plan, step, store),
         _ => new GroupStepState(plan, step, store),
     };
 
-    /// <summary>Whether KEEP has elapsed for some rows.</summary>
+    /// <summary>Whether the clock has reached some rows, so that the step must run without input.</summary>
     public virtual bool HasDue(long now) => false;
 
     /// <summary>Drops the rows that no change can reach anymore.</summary>
@@ -124,7 +125,7 @@ internal abstract class StepState
 
 /// <summary>One silo's work on an epoch of a <see cref="RowPlan"/>. Times are in Unix microseconds.</summary>
 /// <param name="Changes">The changes of each table.</param>
-/// <param name="Now">The silo's clock.</param>
+/// <param name="Now">The silo's clock. If the plan <see cref="RowPlan.ReadsClock"/>, all silos have the same time.</param>
 /// <param name="KeptUntil">When KEEP elapses for what arrives now.</param>
 /// <param name="IsFirst">Whether this silo runs the steps that <see cref="RowStep.RunsAtStart"/>.</param>
 internal sealed record RowEpoch(RowTable[] Changes, long Now, long KeptUntil, bool IsFirst);
