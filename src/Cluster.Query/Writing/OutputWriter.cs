@@ -77,8 +77,9 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             throw new QueryException("A table cannot be partitioned by all of its columns. Leave at least one out of PARTITIONED BY.");
 
         var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
+        var writer = new TableFileWriter(database, command, targets, partitions, folder, output.FileBytes);
         return new WrittenRows(
-            new TableFileWriter(database, command, targets, partitions, folder, output.FileBytes).Write($"SELECT {values} {rows}"),
+            output.KeepsOrder ? writer.WriteInOrder($"SELECT {values} {rows}") : writer.Write($"SELECT {values} {rows}"),
             isNew ? targets.ConvertAll(one => StoredTypes.Describe(one.Name, new SqlType(one.Type)) with { Declared = one.Declared }) : [],
             [.. _warnings.Union(_changes.Warnings())]);
     }

@@ -27,6 +27,14 @@ internal sealed class TableFileWriter(
     public List<WrittenFile> Write(string query) =>
         [.. (partitions.Count == 0 ? Copy(query, "all") : WritePartitions(query)).SelectMany(DivideIfLarge)];
 
+    /// <summary>Writes a single file, because DuckDB keeps no order across several.</summary>
+    public List<WrittenFile> WriteInOrder(string query)
+    {
+        command.CommandText = $"COPY ({query}) TO {Database.Quoted(Path.Combine(folder, "all.parquet"))} "
+            + $"(FORMAT parquet, PRESERVE_ORDER true, ROW_GROUP_SIZE {GroupRows}, WRITE_BLOOM_FILTER false, RETURN_STATS)";
+        return WrittenStatistics.Read(database, command, columns, folder);
+    }
+
     /// <summary>DuckDB cannot limit the size of files while it partitions rows, and ends a file only after a row group.</summary>
     private List<WrittenFile> DivideIfLarge(WrittenFile file, int index)
     {

@@ -32,6 +32,8 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<RowPipelines>();
         builder.Services.AddSingleton<IStepRunners>(provider => provider.GetRequiredService<RowPipelines>());
         builder.Services.AddSingleton<KeyedTables>();
+        builder.Services.AddSingleton<RowMarker>();
+        builder.Services.AddSingleton<DeletionCosts>();
         builder.Services.AddSingleton<DatabaseColumns>();
         builder.Services.AddSingleton<StreamPreparation>();
         builder.Services.AddSingleton<MirrorPreparation>();

@@ -47,6 +47,17 @@ internal static class FileStatistics
         }
     }
 
+    /// <summary>Tells readers that the bounds and the counts of nulls may come from deleted rows.</summary>
+    public static string? WithWideBounds(string? statistics)
+    {
+        if (Parse(statistics) is not { ValueKind: JsonValueKind.Object } root)
+            return statistics;
+
+        var wide = JsonObject.Create(root)!;
+        wide["tightBounds"] = false;
+        return wide.ToJsonString();
+    }
+
     public static long? RowsOf(string? statistics) => CountOf(Member(Parse(statistics), "numRecords"));
 
     public static ColumnRange RangeOf(string? statistics, TableColumn column)

@@ -10,14 +10,21 @@ namespace Cluster.Silo.Tables;
 [GenerateSerializer, Immutable, Alias("Cluster.Tables.TableFile")]
 internal sealed record TableFile(string Path, long Length, IReadOnlyDictionary<string, string?> PartitionValues, string? Statistics)
 {
-    /// <summary>The rows that another engine has deleted. Only files that Cluster writes are sent or stored, and they have none.</summary>
-    [JsonIgnore]
+    /// <summary>The rows that the file has and the table has not. Silos send each other only new files, which have none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [field: NonSerialized]
     public DeletionVector? Deleted { get; init; }
 
     /// <summary>Includes the deleted rows.</summary>
     [JsonIgnore]
     public long? Rows => FileStatistics.RowsOf(Statistics);
+
+    [JsonIgnore]
+    public long? LiveRows => Rows - (Deleted?.Cardinality ?? 0);
+
+    /// <summary>Describes the files that hold the deletion vectors of some data files. Their length is unknown, and given as 0.</summary>
+    public static IEnumerable<TableFile> VectorsOf(IEnumerable<TableFile> files) => files.Select(file => file.Deleted?.FindPath())
+        .OfType<string>().Distinct().Select(path => new TableFile(path, 0, new Dictionary<string, string?>(), null));
 
     /// <summary>Bounds that a reader may rely on to skip the file.</summary>
     public ColumnRange RangeOf(TableColumn column)

@@ -10,14 +10,16 @@ internal sealed class TableFolder(DeltaLog log, IReadOnlyList<StoredFile> files)
 
     public IEnumerable<StoredFile> LogFiles => files.Where(file => PathOf(file).StartsWith(DeltaLog.Folder, StringComparison.Ordinal));
 
-    /// <summary>The Parquet files in the folder and in its partition folders, except for those of a table within it.</summary>
+    /// <summary>
+    /// The Parquet files in the folder and in its partition folders, except for those of a table within it, and the deletion vectors.
+    /// </summary>
     public IEnumerable<StoredFile> DataFiles
     {
         get
         {
             var innerTables = files.Select(file => PathOf(file).Split($"/{DeltaLog.Folder}"))
                 .Where(parts => parts.Length > 1).Select(parts => $"{log.Root}{parts[0]}/").Distinct().ToList();
-            return files.Where(file => file.Key.EndsWith(".parquet", StringComparison.Ordinal)
+            return files.Where(file => (file.Key.EndsWith(".parquet", StringComparison.Ordinal) || DeletionVector.IsFile(PathOf(file)))
                 && PathOf(file).Split('/') is [.. var folders, [not ('_' or '.'), ..]] && folders.All(folder => folder.Contains('='))
                 && !innerTables.Exists(inner => file.Key.StartsWith(inner, StringComparison.Ordinal)));
         }

@@ -3,7 +3,9 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>Copies the rows of files of one partition to fewer files, and uploads those.</summary>
+/// <summary>
+/// Copies the rows of files of one partition to fewer files, and uploads those. If the table writes deletion vectors, keeps their order.
+/// </summary>
 internal delegate Task<IReadOnlyList<TableFile>> FileRewrite(
     TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken cancellationToken);
 
@@ -13,6 +15,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     private const long SmallBytes = 32 << 20;
     private const long BytesPerGroup = 128 << 20;
     private const int FilesPerGroup = 1000;
+    private const int MaxPurges = 10;
 
     /// <summary>Deletes the files that no version within the retention needs, and expired commits.</summary>
     /// <param name="name">The table.</param>
@@ -34,11 +37,13 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
-        var knownNames = NamesIn(state);
+        var (knownNames, vectors) = (NamesIn(state), state.FindVectorNames());
         var (erased, last) =
             retention is null ? ([], -1) : await log.FindErasableAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
-        var unused = folder.DataFiles.Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
-        var unlisted = folder.DataFiles.Except(unused).Count(file => !knownNames.Contains(Path.GetFileName(file.Key)));
+        var unused = folder.DataFiles.ExceptBy(vectors, folder.PathOf)
+            .Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
+        var unlisted = folder.DataFiles.Except(unused)
+            .Count(file => !knownNames.Contains(Path.GetFileName(file.Key)) && !DeletionVector.IsFile(folder.PathOf(file)));
         await folder.DeleteAsync(unused, cancellationToken);
 
         // Rewriting the log needs room, which a full disk has only now.
@@ -85,49 +90,90 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     public async Task<(int Removed, int Added)> CompactAsync(string name, FileRewrite rewrite, CancellationToken cancellationToken)
     {
         var table = await ReadWritableAsync(name, cancellationToken);
-        var groups = table.Files.Where(file => file.Length < SmallBytes)
-            .GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(files => Pack(files, BytesPerGroup))
+        var groups = PackPartitions(table.Files.Where(file => file.Length < SmallBytes), BytesPerGroup)
             .Where(group => group.Count > 1).ToList();
-        var merged = await MergeAsync(table, groups, rewrite, cancellationToken);
-        return groups.Count == 0 || merged.Removed > 0
-            ? merged
+        var (removed, added) = await MergeAsync(table, groups, rewrite, cancellationToken);
+        return groups.Count == 0 || removed > 0
+            ? (removed, added.Count)
             : throw new TableException($"Another writer merged or removed the small files of {name} meanwhile. Run the compaction again.");
     }
 
     /// <summary>Rewrites groups of files and commits them. Skips a group if another writer has removed one of its files.</summary>
-    public async Task<(int Removed, int Added)> MergeAsync(
+    public async Task<(int Removed, IReadOnlyList<TableFile> Added)> MergeAsync(
         TableSnapshot table, IEnumerable<IReadOnlyList<TableFile>> groups, FileRewrite rewrite, CancellationToken cancellationToken)
     {
         var began = time.GetUtcNow();
-        var merges = new List<(IReadOnlyList<TableFile> Old, IReadOnlyList<TableFile> New)>();
+        var merges = new List<FileMerge>();
         foreach (var group in groups)
         {
             var written = await rewrite(table, group, cancellationToken);
-            if (group.All(file => file.Rows is not null) && group.Sum(file => file.Rows) != written.Sum(file => file.Rows))
+            if (group.All(file => file.Rows is not null) && group.Sum(file => file.LiveRows) != written.Sum(file => file.Rows))
             {
                 throw new TableException(
                     $"{table.Location}/{group[0].Path} or a file beside it has other rows than the log says. Nothing was compacted.");
             }
 
-            merges.Add((group, written));
+            merges.Add(new(table, group, written));
         }
 
-        await tables.CommitAsync(table.Log, Plan, cancellationToken);
-        return (merges.Sum(merge => merge.Old.Count), merges.Sum(merge => merge.New.Count));
+        var (removed, added) = (new List<TableFile>(), new List<TableFile>());
+        await tables.CommitAsync(table.Log, PlanAsync, cancellationToken);
+        await table.TryDeleteAsync(merges.SelectMany(merge => merge.New).ExceptBy(added.Select(file => file.Path), file => file.Path));
+        return (removed.Count, added);
 
-        LogAction[]? Plan(TableSnapshot? newest)
+        async ValueTask<IReadOnlyList<LogAction>?> PlanAsync(TableSnapshot? newest)
         {
+            // Another writer has taken the version for which these vectors were made.
+            await table.TryDeleteAsync(TableFile.VectorsOf(added));
+            (removed, added) = ([], []);
             var now = time.GetUtcNow();
-            merges.RemoveAll(merge => newest is null || !newest.Schema.IsSameAs(table.Schema) || now - began > Retention.MaxWriteDuration
-                || !merge.Old.All(file => newest.State.Files.ContainsKey(file.Path)));
-            return merges.Count == 0 ? null :
+            if (newest is null || !newest.Schema.IsSameAs(table.Schema) || now - began > Retention.MaxWriteDuration)
+                return null;
+
+            foreach (var merge in merges)
+            {
+                if (await merge.TryAdaptAsync(newest, cancellationToken) is not { } files)
+                    continue;
+
+                removed.AddRange(merge.Old);
+                added.AddRange(files);
+            }
+
+            return removed.Count == 0 ? null :
             [
                 LogAction.Describing("OPTIMIZE", 0, isBlindAppend: false, now),
-                .. merges.SelectMany(merge => merge.Old)
-                    .Select(file => LogAction.Removing(newest!.State.Files[file.Path].Add, changesData: false, now)),
-                .. merges.SelectMany(merge => merge.New).Select(file => LogAction.Adding(file, changesData: false, now)),
+                .. removed.Select(file => LogAction.Removing(newest.State.Files[file.Path].Add, changesData: false, now)),
+                .. added.Select(file => LogAction.Adding(file, changesData: false, now)),
             ];
         }
+    }
+
+    /// <summary>Rewrites files until none holds a row that was deleted before the call, as far as other writers allow.</summary>
+    public async Task<(int Rewritten, bool IsComplete)> PurgeAsync(string name, FileRewrite rewrite, CancellationToken cancellationToken)
+    {
+        var (clean, rewritten, isComplete) = (new HashSet<string>(), 0, false);
+        for (var round = 0; round < MaxPurges && !isComplete; round++)
+        {
+            var table = await ReadWritableAsync(name, cancellationToken);
+            clean.UnionWith(table.Files.Where(file => file.Deleted is null).Select(file => file.Path));
+            var marked = table.Files.Where(file => !clean.Contains(file.Path)).ToList();
+            if (table.State.HasStagedFiles)
+                return (rewritten, marked.Count == 0);
+
+            // A stream merges the small files soon, so they come first. The files that it makes of them need another round.
+            isComplete = true;
+            foreach (var group in PackPartitions(marked.OrderBy(file => file.Length), BytesPerGroup / 2))
+            {
+                table = await tables.ReadAsync(table.Location, null, cancellationToken);
+                var present = table.Files.IntersectBy(group.Select(file => file.Path), file => file.Path).ToList();
+                var (removed, added) = await MergeAsync(table, present is [] ? [] : [present], rewrite, cancellationToken);
+                clean.UnionWith(added.Select(file => file.Path));
+                rewritten += removed;
+                isComplete &= removed == group.Count;
+            }
+        }
+
+        return (rewritten, isComplete);
     }
 
     private static TimeSpan AtLeastStandard(params TimeSpan[] spans) => spans.Append(Retention.Standard).Max();
@@ -135,6 +181,9 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     /// <summary>Omits the folders, which a listing can spell differently: on Windows and macOS, p=a and p=A are one folder.</summary>
     private static HashSet<string> NamesIn(LogState state) =>
         [.. state.Files.Keys.Concat(state.Tombstones.Keys).Select(path => Path.GetFileName(path))];
+
+    internal static IEnumerable<List<TableFile>> PackPartitions(IEnumerable<TableFile> files, long maxBytes) =>
+        files.GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(partition => Pack(partition, maxBytes));
 
     /// <summary>Groups consecutive files. Only a group of one file can exceed the size.</summary>
     internal static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files, long maxBytes)

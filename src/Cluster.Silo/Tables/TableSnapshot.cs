@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Tables;
@@ -26,9 +27,15 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
         field ??= State.Files.OrderBy(file => file.Value.Order).Select(file => FileOf(file.Key, file.Value.Add)).ToArray();
 
     /// <summary>The number of rows, if all files have statistics.</summary>
-    public long? Rows => Files.Aggregate((long?)0, (rows, file) => rows + file.Rows - (file.Deleted?.Cardinality ?? 0));
+    public long? Rows => Files.Aggregate((long?)0, (rows, file) => rows + file.LiveRows);
 
     public string KeyOf(TableFile file) => Log.Root + file.Path;
+
+    /// <summary>Whether this version has a file with exactly the same rows.</summary>
+    public bool Has(TableFile file) => State.Files.TryGetValue(file.Path, out var own) && own.Add.DeletionVector == file.Deleted;
+
+    public async Task<DeletedRows> ReadDeletedAsync(TableFile file, CancellationToken cancellationToken) =>
+        file.Deleted is null ? new() : new(await file.Deleted.ReadAsync(Log, cancellationToken));
 
     /// <summary>The version that an application last recorded in the table, or null.</summary>
     public long? ProgressOf(string application) => State.Transactions.GetValueOrDefault(application)?.Version;

@@ -78,6 +78,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             return
             [
                 LogAction.Describing("SET TBLPROPERTIES", 0, isBlindAppend: false, time.GetUtcNow()),
+                new() { Protocol = TableSubset.WithFeature(table.State.Protocol, TableSubset.Vectors) },
                 new() { MetaData = metadata with { Configuration = settings } },
             ];
         },

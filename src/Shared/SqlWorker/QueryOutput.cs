@@ -34,6 +34,9 @@ internal sealed record QueryOutput
 
     /// <summary>The size after which a table's next data file begins.</summary>
     public long FileBytes { get; init; } = DefaultFileBytes;
+
+    /// <summary>Whether a table without partitions gets a single data file, with the rows in the query's order.</summary>
+    public bool KeepsOrder { get; init; }
 }
 
 /// <summary>How the columns of a query are assigned to those of an existing table.</summary>

@@ -1,6 +1,8 @@
 using Cluster.Backup;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
+using Cluster.Streams.Pipelines;
 using Cluster.Tests.Sql;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -21,6 +23,28 @@ public sealed class StoredBackupTests : IDisposable
         ["Cluster:Stores:vault:Url"] = _vault.Path,
         ["Cluster:Sql:Worker"] = QueryFiles.Worker,
     };
+
+    [LongFact]
+    public async Task Table_WithDeletionVectors_IsRestoredInEachVersion()
+    {
+        await using var cluster = await RestartingCluster.StartAsync(1, Settings);
+        await RunAsync(cluster, "CREATE TABLE marked AS SELECT n FROM range(4) t(n)");
+        var keyed = cluster.Silos.First().Value.Services.GetRequiredService<KeyedTables>();
+        var schema = (await keyed.FindAsync("marked", Token)).Schema!;
+        await keyed.CreateAsync("marked", schema, deletionVectors: true, Token);
+        foreach (var n in (long[])[1, 2])
+        {
+            await keyed.PublishAsync(
+                "marked", new("test", n), run => keyed.DeleteAsync(run, [.. schema.Columns], [TextValues.Prepend(n, [])], Token), Token);
+        }
+
+        await cluster.Client.Backups.CreateInStoreAsync(Second, withTables: true, Token);
+        await RunAsync(cluster, "DROP TABLE marked");
+        await cluster.RestoreAsync(Second, replace: true);
+
+        Assert.Equal([0, 3], await cluster.Client.Sql.QueryAsync<long>($"FROM marked ORDER BY n", Token));
+        Assert.Equal([0, 2, 3], await cluster.Client.Sql.QueryAsync<long>($"FROM marked AT (VERSION => 2) ORDER BY n", Token));
+    }
 
     [LongFact]
     public async Task Tables_AreCopiedOnce_Verified_AndRestoredBesideTheirLaterVersions()

@@ -8,7 +8,7 @@ namespace Cluster.Tests.Tables;
 [Collection(nameof(TableSilos))]
 public sealed class ErasureTests(TableSilos silos) : TableTest
 {
-    private const string Secret = "zoe@example.org";
+    internal const string Secret = "zoe@example.org";
 
     [LongTheory]
     [InlineData(true)]
@@ -77,11 +77,13 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
         await silos.Client.Sql.ExecuteAsync(SqlQuery.FromText($"DELETE FROM {Name} WHERE Id = 1"), Token);
     }
 
-    private async Task<List<string>> FilesWithTheSecretAsync()
+    private Task<List<string>> FilesWithTheSecretAsync() => FilesWithTheSecretAsync(silos.UrlOf(Name));
+
+    internal static async Task<List<string>> FilesWithTheSecretAsync(string folder)
     {
         using var duck = new DuckDB.NET.Data.DuckDBConnection("DataSource=:memory:");
         await duck.OpenAsync(Token);
-        return [.. Directory.GetFiles(silos.UrlOf(Name), "*", SearchOption.AllDirectories).Where(file =>
+        return [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Where(file =>
         {
             using var command = duck.CreateCommand();
             command.CommandText = $"SELECT string_agg(t::VARCHAR) FROM '{file}' t";

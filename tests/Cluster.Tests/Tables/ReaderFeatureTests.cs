@@ -28,9 +28,18 @@ public sealed class ReaderFeatureTests(TableSilos silos) : TableTest
         await RunAsync($"CREATE STREAM s{Name} AS SELECT {Summary} AS summary FROM follow_table('{Name}')");
         await Eventually.GivesAsync(() => TextAsync($"FROM s{Name}"), summary => summary == expected[^1]);
         await RunAsync($"DROP STREAM s{Name}");
-        Assert.Contains("can only read", (await Assert.ThrowsAsync<SqlFailedException>(() => RunAsync($"DELETE FROM {Name}"))).Message);
         if (feature.StartsWith("mapping", StringComparison.Ordinal))
             Assert.Equal("[{'x': 7}, NULL]", await TextAsync($"SELECT points::VARCHAR FROM {Name} WHERE id = 1"));
+
+        if (feature == "deletion_vectors")
+        {
+            await RunAsync($"VACUUM {Name} RETAIN 0 HOURS");
+            Assert.Equal(expected[^1], await TextAsync($"SELECT {Summary} FROM {Name}"));
+        }
+        else
+        {
+            Assert.Contains("can only read", (await Assert.ThrowsAsync<SqlFailedException>(() => RunAsync($"DELETE FROM {Name}"))).Message);
+        }
     }
 
     [LongFact]

@@ -9,7 +9,7 @@ import polars as pl
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
-from deltalake import DeltaTable, write_deltalake
+from deltalake import DeltaTable, QueryBuilder, write_deltalake
 
 URL = sys.argv[2]
 STORE = {key.split(":")[-1]: value for key, value in json.loads(sys.argv[3]).items()}
@@ -67,6 +67,20 @@ def ids(_):
     rows = table().to_pyarrow_table().to_pylist()
     assert_rows(pl.read_delta(URL, storage_options=OPTIONS).to_dicts(), rows, "Polars")
     return sorted(row["Id"] for row in rows)
+
+
+def sums_in_polars(version):
+    sums = pl.scan_delta(URL, version=version).select(pl.len(), pl.col("Id").sum(), (pl.col("Id") * pl.col("N")).sum().alias("product"))
+    return ",".join(map(str, sums.collect().row(0)))
+
+
+def sums(versions):
+    """Both readers apply deletion vectors. deltalake 1.5 sometimes deletes the wrong rows of a file with more than 8,192."""
+    found = [sums_in_polars(int(version)) for version in versions]
+    for version, expected in zip(versions, found):
+        query = QueryBuilder().register("t", table(int(version))).execute('SELECT count(*), sum("Id"), sum("Id" * "N") FROM t')
+        assert ",".join(map(str, pa.table(query.read_all()).to_pylist()[0].values())) == expected, f"deltalake, version {version}"
+    return found
 
 
 def append(numbers):

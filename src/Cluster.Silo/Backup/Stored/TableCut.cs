@@ -46,10 +46,8 @@ internal sealed class TableCut(CatalogStorage catalog, DeltaTables tables)
             throw StoreException.Changed(table.Store.PathOf(table.State.Source!.Key));
 
         var listed = folder.DataFiles.ToDictionary(file => file.Key);
-        var vectors = table.Files.Select(file => file.Deleted?.FindPath()).OfType<string>().Distinct()
-            .Select(path => table.Files[0] with { Path = path, Length = 0 });
         var needed = new List<StoredFile>();
-        foreach (var file in table.Files.Concat(vectors))
+        foreach (var file in table.Files.Concat(TableFile.VectorsOf(table.Files)))
         {
             var key = table.KeyOf(file);
             var found = listed.GetValueOrDefault(key) ?? await table.Store.FindAsync(key, cancellationToken);

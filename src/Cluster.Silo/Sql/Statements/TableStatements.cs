@@ -42,6 +42,9 @@ internal sealed class TableStatements(
 
     public FileRewrite MergerFor(StatementAttempt attempt) => async (table, files, stop) =>
     {
+        if (table.State.WritesVectors || files.Any(file => file.Deleted is not null))
+            return await RewriteInOrderAsync(table, files, attempt, stop).ConfigureAwait(false);
+
         var stored = await table.LocateAsync(files, stop).ConfigureAwait(false);
         return await RewriteAsync(new(table.Location, table.Schema), files, stored, files[0].PartitionValues, attempt, stop)
             .ConfigureAwait(false);
@@ -51,7 +54,15 @@ internal sealed class TableStatements(
     {
         var location = (await catalog.FindAsync(vacuum.Name, stop).ConfigureAwait(false))?.Location;
         names.CheckAccess(vacuum.Name, location, attempt);
+
+        // On a full disk, only the first vacuum makes room for the purge.
         var (files, bytes, unlisted, warning) = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+        if (await PurgeAsync(vacuum, attempt, stop).ConfigureAwait(false))
+        {
+            var again = await maintenance.VacuumAsync(vacuum.Name, vacuum.Retention, stop).ConfigureAwait(false);
+            (files, bytes, unlisted, warning) = (files + again.Files, bytes + again.Bytes, again.Unlisted, again.Warning ?? warning);
+        }
+
         var copies = vacuum.Retention is { } retention ? await exports.EraseAsync(location!, retention, stop).ConfigureAwait(false) : 0;
         if (copies > 0)
             attempt.Warnings.Add($"Deleted {Count(copies, "temporary result")} with rows of the table. Work that still reads one fails.");
@@ -97,6 +108,14 @@ internal sealed class TableStatements(
         }
     }
 
+    private static QueryOutput StoredColumns(TableSchema schema, bool isOnePartition) => new()
+    {
+        Into = TableDestination.Targets(schema.Columns.Where(column => !isOnePartition || !schema.IsPartition(column))
+            .Select(column => column with { DeclaredType = null })),
+        Matching = ColumnMatching.KnownNames,
+        PartitionBy = isOnePartition ? [] : schema.PartitionColumns,
+    };
+
     /// <summary>A file's field that is null or has mixed values is read as JSON. The next file may have plain text there.</summary>
     private static TableColumn WithoutInferredJson(TableColumn column, List<string> warnings)
     {
@@ -105,6 +124,41 @@ internal sealed class TableStatements(
 
         warnings.Add($"The column {column.Name} stores JSON values as VARCHAR. To keep the type, cast it to JSON in the query.");
         return column with { DeclaredType = null };
+    }
+
+    /// <summary>Rewrites the files that have deletion vectors. Returns whether the old files can be deleted at once.</summary>
+    private async Task<bool> PurgeAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
+    {
+        var (rewritten, isComplete) = await maintenance.PurgeAsync(vacuum.Name, MergerFor(attempt), stop).ConfigureAwait(false);
+        if (!isComplete)
+        {
+            attempt.Warnings.Add($"Files of {vacuum.Name} still hold deleted rows, because a stream is building a version from them. "
+                + $"Vacuum again when it has finished. If it is gone, first run INSERT OVERWRITE {vacuum.Name} FROM {vacuum.Name}.");
+        }
+
+        if (rewritten > 0 && vacuum.Retention != TimeSpan.Zero)
+        {
+            attempt.Warnings.Add($"Rewrote {Count(rewritten, "file")} without the rows that deletion vectors hid. To delete the old files, "
+                + "vacuum again after the retention, or with RETAIN 0 HOURS.");
+        }
+
+        return rewritten > 0 && vacuum.Retention == TimeSpan.Zero;
+    }
+
+    /// <summary>Writes the rows that data files of one partition still have to a single file, in the same order.</summary>
+    private async Task<IReadOnlyList<TableFile>> RewriteInOrderAsync(
+        TableSnapshot table, IReadOnlyList<TableFile> files, StatementAttempt attempt, CancellationToken stop)
+    {
+        var (schema, inputs) = (table.Schema, new QueryInputs());
+        var pinned = await TableInputs.PinAsync(ChangeTarget.Name, table, files, new(stores, inputs), stop).ConfigureAwait(false);
+        inputs.Tables.Add(pinned with { Columns = [.. schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))] });
+        using var staging = new StagingFolder();
+        var rows = await staging.WriteAsync(
+            query => workers.RunAsync(query, stop), new($"FROM {pinned.Name}", new byte[sizeof(int)], "", 0) { Inputs = inputs },
+            StoredColumns(schema, isOnePartition: true) with { KeepsOrder = true }, attempt).ConfigureAwait(false);
+        var upload = new TableUpload(stores, new(table.Location, schema), schema, staging, rows.Files, files[0].PartitionValues);
+        await upload.RunAsync(stop).ConfigureAwait(false);
+        return upload.Files;
     }
 
     private async Task<TableCommit> WriteAsync(TableWrite write, CreateTable create, StatementAttempt attempt, CancellationToken stop)
@@ -150,13 +204,7 @@ internal sealed class TableStatements(
         IReadOnlyDictionary<string, string?>? partition, StatementAttempt attempt, CancellationToken cancellationToken)
     {
         var (schema, store) = (table.Schema!, stores.Resolve(table.Location).Store);
-        var output = new QueryOutput
-        {
-            Into = TableDestination.Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))
-                .Select(column => column with { DeclaredType = null })),
-            Matching = ColumnMatching.KnownNames,
-            PartitionBy = partition is null ? schema.PartitionColumns : [],
-        };
+        var output = StoredColumns(schema, isOnePartition: partition is not null);
         using var staging = new StagingFolder();
         var rows = await staging.WriteAsync(
             query => workers.UseAsync(query, MergeAsync, error => new SqlAnswer(null, error), cancellationToken), attempt.Order.Question,

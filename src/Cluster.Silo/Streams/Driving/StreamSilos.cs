@@ -69,6 +69,9 @@ internal sealed class StreamSilos(
     /// <inheritdoc cref="StreamStatus.Operators"/>
     public StreamOperator[] Operators => _graph?.Describe([.. _overdue.Values.SelectMany(answer => answer.Awaited ?? [])]) ?? [];
 
+    /// <inheritdoc cref="DeletionCosts.AdviceFor"/>
+    public string? Advice => services.DeletionCosts.AdviceFor(_plan);
+
     public bool IsStopping => _stop.Task.IsCompleted;
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
@@ -97,7 +100,15 @@ internal sealed class StreamSilos(
         _followsDatabase = code.Sources.Any(source => source.EventType == typeof(RowChange<DatabaseRow>));
         _hasShortEpochs = _followsDatabase && !code.Outputs.Any(
             output => output is { TakesDeadLetters: false, Sink: ITableOutput or MirrorOutput or SqlSink { IsTable: true } });
-        await _driver.RunAsync();
+        try
+        {
+            await _driver.RunAsync();
+        }
+        finally
+        {
+            services.DeletionCosts.Forget(_plan);
+        }
+
         await _deleting;
         if (Record.Phase != StreamPhase.Running)
             await CloseAsync();
@@ -183,7 +194,7 @@ internal sealed class StreamSilos(
         var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause
             : _hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0) ? ShortInterval
             : _followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }) ? LongInterval
-            : _plan.Interval is { } chosen && IsSteady ? chosen
+            : IsSteady ? _plan.Interval ?? services.DeletionCosts.IntervalFor(_plan, least: EpochInterval)
             : EpochInterval;
         var pause = Task.Delay(interval, services.Time, stopping);
 

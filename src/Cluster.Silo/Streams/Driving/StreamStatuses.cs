@@ -32,7 +32,7 @@ internal static class StreamStatuses
             },
             Problem = plan.Sql is null ? problem : HeldException.InSql(problem, plan.Name),
             HeldAt = (driver?.Held ?? record.Held)?.Letter,
-            Warnings = Losses(record.Counts).Concat(silence).Append(plan.Warning)
+            Warnings = Losses(record.Counts).Concat(silence).Append(plan.Warning).Append(driver?.Advice)
                 .Append(plan.Assembly is null ? null : MissingCultures.Warning).OfType<string>().ToArray(),
             LateByIdleness = record.Counts.LateByIdleness,
             Filtered = record.Counts.Filtered,

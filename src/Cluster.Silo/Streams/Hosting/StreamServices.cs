@@ -6,6 +6,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -41,6 +42,8 @@ internal sealed class StreamServices(
     public IGrainStorage Storage => provider.GetRequiredKeyedService<IGrainStorage>("Default");
 
     public SqlPipelines SqlPipelines => provider.GetRequiredService<SqlPipelines>();
+
+    public DeletionCosts DeletionCosts { get; } = provider.GetRequiredService<DeletionCosts>();
 
     public StreamDocuments Documents(string stream, CancellationToken stopping) => new(stream, Storage, Time, Logger, stopping);
 

@@ -15,7 +15,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// </summary>
 internal sealed class KeyedTables(
     ChangeStatements changes, TableStatements statements, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
-    ILogger<TableUpkeep> logger)
+    ILogger<TableUpkeep> logger, RowMarker marker, DeletionCosts costs)
 {
     /// <summary>Each epoch may rewrite files, so a week of them would fill any store.</summary>
     private const string FileRetention = "interval 10 minutes";
@@ -48,7 +48,7 @@ internal sealed class KeyedTables(
     public Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken) =>
         Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
 
-    /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>.</summary>
+    /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>. Call it at most once in a run.</summary>
     public Task DeleteAsync(ChangeRun run, TableColumn[] columns, IReadOnlyCollection<byte[]> keys, CancellationToken cancellationToken)
     {
         // The range lets the statement skip files by their statistics.
@@ -56,17 +56,31 @@ internal sealed class KeyedTables(
         var range = numbers.Count == 0 || numbers.Contains(long.MaxValue)
             ? ""
             : FormattableString.Invariant($" AND t.{SqlText.Identifier(columns[0].Name)} BETWEEN {numbers.Min()} AND {numbers.Max()}");
-        return RunAsync(
-            run, run.Target.Files.Count == 0 ? [] : keys, columns.Length,
-            rows => $"DELETE FROM {SqlText.Identifier(run.Target.TableName)} t USING {rows} WHERE {Match(columns)}{range}",
-            cancellationToken);
+        return UseAsync(run, run.Target.Files.Count == 0 ? [] : keys, columns.Length, DeleteAsync, cancellationToken);
+
+        async Task DeleteAsync(string rows)
+        {
+            var (name, condition, added) = (SqlText.Identifier(run.Target.TableName), $"{Match(columns)}{range}", run.Edit.Added.Count);
+            if (!await marker.TryDeleteAsync(run, rows, condition, cancellationToken))
+                await RunAsync(run, $"DELETE FROM {name} t USING {rows} WHERE {condition}", cancellationToken);
+
+            costs.Note(run, rewritten: run.Edit.Added.Skip(added).Sum(file => file.Length));
+        }
     }
 
     /// <summary>
     /// Runs a statement over some rows, if there are any. It reads them as the strings <c>s.c0</c>, <c>s.c1</c> and so on.
     /// </summary>
-    public async Task RunAsync(
-        ChangeRun run, IReadOnlyCollection<byte[]> rows, int columns, Func<string, string> statement, CancellationToken cancellationToken)
+    public Task RunAsync(
+        ChangeRun run, IReadOnlyCollection<byte[]> rows, int columns, Func<string, string> statement, CancellationToken stop) =>
+            UseAsync(run, rows, columns, from => RunAsync(run, statement(from), stop), stop);
+
+    public Task RunAsync(ChangeRun run, string statement, CancellationToken cancellationToken) =>
+        changes.PrepareAsync(
+            (RowChange)StatementParser.Parse(run.Attempt.Order.Question with { Text = statement }), run, cancellationToken);
+
+    private static async Task UseAsync(
+        ChangeRun run, IReadOnlyCollection<byte[]> rows, int columns, Func<string, Task> use, CancellationToken cancellationToken)
     {
         if (rows.Count == 0)
             return;
@@ -82,15 +96,11 @@ internal sealed class KeyedTables(
         try
         {
             var path = SqlText.Quoted(SqlText.WithoutWildcards(table.Store.PathOf(key)));
-            await RunAsync(run, statement($"read_parquet({path}, hive_partitioning = false) s"), cancellationToken);
+            await use($"read_parquet({path}, hive_partitioning = false) s");
         }
         finally
         {
             await table.Store.DeleteAsync(key, CancellationToken.None);
         }
     }
-
-    public Task RunAsync(ChangeRun run, string statement, CancellationToken cancellationToken) =>
-        changes.PrepareAsync(
-            (RowChange)StatementParser.Parse(run.Attempt.Order.Question with { Text = statement }), run, cancellationToken);
 }

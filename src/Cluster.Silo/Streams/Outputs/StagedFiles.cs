@@ -10,12 +10,12 @@ namespace Cluster.Silo.Streams.Outputs;
 /// </summary>
 internal static class StagedFiles
 {
-    private const string Setting = "cluster.mirror.staged";
+    private const string Setting = LogState.StagedSetting;
 
     /// <summary>The table's own retention of files, while a longer one protects the staged files.</summary>
     private const string OwnRetention = "cluster.mirror.retention";
 
-    public static bool ExistIn(TableSnapshot table) => table.State.Setting(Setting) is { Length: > 0 };
+    public static bool ExistIn(TableSnapshot table) => table.State.HasStagedFiles;
 
     /// <summary>Applies a change to the staged files, if there are any. Then stages the result, or makes it the table's.</summary>
     public static async Task ChangeAsync(ChangeRun run, bool stages, Func<ChangeRun, Task> change, CancellationToken cancellationToken)
@@ -30,21 +30,22 @@ internal static class StagedFiles
         var before = ExistIn(table) ? JsonSerializer.Deserialize<TableFile[]>(table.State.Setting(Setting)!)! : table.Files;
         run.Target.Reads.Add(null);
         await change(run with { Target = new(run.Target.TableName, table) { Files = before } });
-        var kept = before.Where(file => !edit.Removed.Contains(file.Path)).ToList();
+        var kept = before.Where(file => !edit.Removed.Contains(file.Path)).Concat(edit.Adopted).ToList();
         edit.Configure(Setting, stages ? JsonSerializer.Serialize(kept.Concat(edit.Added)) : "");
         ProtectFromVacuum(table.State, edit, stages);
         edit.Removed.Clear();
+        edit.Adopted.Clear();
         if (stages)
         {
             edit.Added.Clear();
             return;
         }
 
-        edit.Removed.UnionWith(table.State.Files.Keys.Except(kept.Select(file => file.Path)));
-        edit.Adopted.AddRange(kept.Where(file => !table.State.Files.ContainsKey(file.Path)));
+        edit.Removed.UnionWith(table.State.Files.Keys.Except(kept.Where(table.Has).Select(file => file.Path)));
+        edit.Adopted.AddRange(kept.Where(file => !table.Has(file)));
 
         // A backup does not have the staged files.
-        await table.LocateAsync(edit.Adopted, cancellationToken);
+        await table.LocateAsync([.. edit.Adopted, .. TableFile.VectorsOf(edit.Adopted)], cancellationToken);
     }
 
     /// <summary>Another engine's vacuum deletes a file that no version has once it is older than the table's retention.</summary>

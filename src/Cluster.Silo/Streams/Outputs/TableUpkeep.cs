@@ -1,9 +1,12 @@
 using Cluster.Silo.Tables;
+using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Merges the small files that streams add to a table, and deletes expired files. No epoch waits for either.</summary>
+/// <summary>
+/// Merges the small files that streams add to a table, rewrites files with many deleted rows, and deletes expired files. No epoch waits.
+/// </summary>
 /// <remarks>A keyed sink gives <c>rewrite</c>, because its files are also written by DuckDB.</remarks>
 internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger, FileRewrite? rewrite = null)
     : IAsyncDisposable
@@ -12,6 +15,13 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
     private const int FilesPerMerge = 10;
 
     private const long SmallBytes = 8 << 20;
+
+    /// <summary>A file is rewritten when it has lost this share of its rows, so four rows are copied for each deleted one.</summary>
+    private const double MaxDeletedShare = 0.2;
+
+    /// <summary>Scattered changes make all files due at once. Small and expired files must not wait for a whole table.</summary>
+    private const int RewritesPerRound = 4;
+
     private static readonly TimeSpan VacuumInterval = TimeSpan.FromHours(6);
 
     /// <summary>Shorter than the interval, so that a stream that often restarts or moves still deletes its files.</summary>
@@ -37,7 +47,9 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
                 if (rewrite is not null && write.IsManaged)
                     await DeleteReplacedAsync(table, token);
 
-                await maintenance.MergeAsync(table, GroupsOf(table), rewrite ?? DataFileWriter.MergeAsync, token);
+                var sparse = rewrite is null ? [] : SparseGroupsOf(table);
+                var small = SmallGroupsAmong(table.Files.Except(sparse.SelectMany(group => group)));
+                await maintenance.MergeAsync(table, [.. small, .. sparse], rewrite ?? DataFileWriter.MergeAsync, token);
             });
         }
 
@@ -64,9 +76,11 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         foreach (var (path, removal) in table.State.Tombstones.Where(file => file.Value.DeletionTimestamp > _deletedUpTo))
             _replaced[path] = removal.DeletionTimestamp;
 
+        var vectors = table.State.FindVectorNames();
         foreach (var (path, _) in _replaced.Where(file => file.Value <= expired).ToList())
         {
-            if (TablePartitions.StemOf(path) is not null && !table.State.Files.ContainsKey(path))
+            var isOwn = TablePartitions.StemOf(path) is not null || DeletionVector.IsFile(path);
+            if (isOwn && !table.State.Files.ContainsKey(path) && !vectors.Contains(path))
                 await table.Store.DeleteAsync(table.Log.Root + path, cancellationToken);
 
             _replaced.Remove(path);
@@ -75,11 +89,26 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         _deletedUpTo = expired;
     }
 
-    private IEnumerable<TableFile[]> GroupsOf(TableSnapshot table) => table.Files
-        .Where(file => file.Length < SmallBytes && (rewrite is not null || TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem))
+    private static bool IsAppended(TableFile file) =>
+        file.Deleted is null && TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem;
+
+    /// <summary>An old file is rewritten for a single deleted row, so that the store does not keep that row for ever.</summary>
+    private List<List<TableFile>> SparseGroupsOf(TableSnapshot table)
+    {
+        var old = (time.GetUtcNow() - Retention.Standard).ToUnixTimeMilliseconds();
+        var due = table.Files.Where(file => file.Deleted is not null)
+            .Where(file => DeletedShare(file) >= MaxDeletedShare || table.State.Files[file.Path].Add.ModificationTime < old);
+        var groups = TableMaintenance.PackPartitions(due.OrderByDescending(DeletedShare), QueryOutput.DefaultFileBytes);
+        return [.. groups.Take(RewritesPerRound)];
+
+        static double? DeletedShare(TableFile file) => (double)file.Deleted!.Cardinality / file.Rows;
+    }
+
+    private IEnumerable<List<TableFile>> SmallGroupsAmong(IEnumerable<TableFile> files) => files
+        .Where(file => file.Length < SmallBytes && (rewrite is not null || IsAppended(file)))
         .GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), Size: (int)Math.Log10(file.Rows ?? 1)))
-        .Select(similar => similar.ToArray())
-        .Where(similar => similar.Length >= FilesPerMerge);
+        .Where(similar => similar.Count() >= FilesPerMerge)
+        .SelectMany(similar => TableMaintenance.Pack(similar, QueryOutput.MaxFileBytes));
 
     private async Task RunAsync(string table, Func<CancellationToken, Task> work)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Tables;
@@ -14,6 +15,7 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
 {
     private readonly string _application = LogState.OperationPrefix + operationId;
     private readonly DateTimeOffset _began = time.GetUtcNow();
+    private readonly List<TableFile> _vectors = [];
     private LogState _checked = read.State;
     private LogAction[] _definition = [];
     private bool _hasMissedRows;
@@ -24,8 +26,14 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
     /// <summary>Uploaded files that no version has yet.</summary>
     public List<TableFile> Added { get; } = [];
 
-    /// <summary>Files that an earlier edit uploaded. They are added too, but must not be deleted if this edit fails.</summary>
+    /// <summary>
+    /// Files that an earlier edit uploaded. They are added too, but must not be deleted if this edit fails. A file that gets a new deletion
+    /// vector is both removed and adopted.
+    /// </summary>
     public List<TableFile> Adopted { get; } = [];
+
+    /// <summary>The files to delete if the edit fails.</summary>
+    public IEnumerable<TableFile> Uploaded => Added.Concat(_vectors);
 
     public RowCounts Counts { get; set; }
 
@@ -55,6 +63,13 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         _definition[^1] = new() { MetaData = _definition[^1].MetaData! with { Configuration = settings } };
     }
 
+    /// <summary>Gives files new deletion vectors. A file without other rows leaves the table.</summary>
+    public async Task MarkAsync(IReadOnlyList<(TableFile File, DeletedRows Rows)> deletions, CancellationToken cancellationToken)
+    {
+        Removed.UnionWith(deletions.Select(one => one.File.Path));
+        Adopted.AddRange(await WriteVectorsAsync(deletions.Where(one => one.Rows.Count < one.File.Rows), cancellationToken));
+    }
+
     /// <summary>Brings back the rows, columns and partitions of an earlier version.</summary>
     public async Task RestoreAsync(TableSnapshot earlier, CancellationToken cancellationToken)
     {
@@ -62,9 +77,10 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         if (!earlier.Schema.IsSameAs(read.Schema))
             Define(earlier.Schema, earlier.State.Metadata!.SchemaString!);
 
-        Removed.UnionWith(read.State.Files.Keys.Except(earlier.State.Files.Keys));
-        await CopyAsync(earlier, [.. earlier.Files.Where(file => !read.State.Files.ContainsKey(file.Path))], cancellationToken);
-        Counts = new(Added.Sum(file => file.Rows ?? 0), 0, read.Files.Where(file => Removed.Contains(file.Path)).Sum(one => one.Rows ?? 0));
+        var later = read.Files.Where(file => !earlier.Has(file)).ToList();
+        Removed.UnionWith(later.Select(file => file.Path));
+        await CopyAsync(earlier, [.. earlier.Files.Where(file => !read.Has(file))], cancellationToken);
+        Counts = new(Added.Sum(file => file.LiveRows ?? 0), 0, later.Sum(file => file.LiveRows ?? 0));
     }
 
     /// <exception cref="TableException">The table does not allow the edit.</exception>
@@ -107,7 +123,9 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
                 .. _definition,
                 new() { Txn = (Epoch ?? new(_application, newest.Version + 1)) with { LastUpdated = now.ToUnixTimeMilliseconds() } },
                 .. Removed.Select(path => LogAction.Removing(newest.State.Files[path].Add, changesData: true, now)),
-                .. Added.Concat(Adopted).Select(file => LogAction.Adding(file, changesData: true, now)),
+                .. Added.Concat(Adopted).Select(file => newest.State.Files.GetValueOrDefault(file.Path).Add is { } present
+                    ? new() { Add = present with { DataChange = true, Stats = file.Statistics, DeletionVector = file.Deleted } }
+                    : LogAction.Adding(file, changesData: true, now)),
             ];
         }
     }
@@ -163,6 +181,10 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         if (partitions.Count == 0)
             return true;
 
+        // Marking rows again costs less than copying files.
+        if (Adopted.Count > 0)
+            return false;
+
         // Writers can spell a partition's value differently.
         if (!sources.Select(PartitionOf).ToHashSet().SetEquals(merged.Select(PartitionOf)))
             return false;
@@ -183,6 +205,13 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         static string PartitionOf(TableFile file) => TablePartitions.KeyOf(file.PartitionValues.Values);
     }
 
+    private async Task<List<TableFile>> WriteVectorsAsync(IEnumerable<(TableFile, DeletedRows)> deletions, CancellationToken stop)
+    {
+        var marked = await DeletionVector.WriteAsync(read.Log, deletions, stop);
+        _vectors.AddRange(TableFile.VectorsOf(marked));
+        return marked;
+    }
+
     /// <summary>Adds removed files under new names. Under the old ones, a running vacuum could delete them after the commit.</summary>
     private async Task CopyAsync(TableSnapshot table, List<TableFile> files, CancellationToken cancellationToken)
     {
@@ -193,7 +222,11 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
                 TablePartitions.StemOf(file.Path) ?? TablePartitions.BatchStem),
         });
         var stored = await table.LocateAsync(files, cancellationToken);
-        Added.AddRange(copies);
+        var deletions = new List<(TableFile, DeletedRows)>();
+        foreach (var copy in copies.Where(copy => copy.Deleted is not null))
+            deletions.Add((copy, await table.ReadDeletedAsync(copy, cancellationToken)));
+
+        Added.AddRange(copies.Where(copy => copy.Deleted is null).Concat(await WriteVectorsAsync(deletions, cancellationToken)));
         var options = new ParallelOptions { MaxDegreeOfParallelism = DeltaLog.Parallelism / 2, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, files.Count, options, async (index, token) =>
         {

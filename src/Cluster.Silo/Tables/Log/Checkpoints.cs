@@ -52,7 +52,7 @@ internal static class Checkpoints
         return actions;
     }
 
-    /// <summary>Cluster reads deletion vectors and sidecars, and writes no table that has them.</summary>
+    /// <summary>Cluster reads sidecars, and writes no table that has them.</summary>
     private static ParquetSchema Schema(bool isRead)
     {
         return new(
@@ -60,25 +60,23 @@ internal static class Checkpoints
             new StructField("txn", Text("appId"), Long("version"), Long("lastUpdated")),
             File("add", Map("partitionValues"), Long("size"), Long("modificationTime"), Flag("dataChange"), Text("stats"), Map("tags")),
             File("remove", Long("deletionTimestamp"), Flag("dataChange"), Map("partitionValues"), Long("size")),
-            .. IfRead("sidecar", Text("path")),
+            .. isRead ? [new StructField("sidecar", Text("path"))] : Array.Empty<Field>(),
             new StructField(
                 "metaData", Text("id"), Text("name"), Text("description"), new StructField("format", Text("provider"), Map("options")),
                 Text("schemaString"), List("partitionColumns"), Long("createdTime"), Map("configuration")),
-            new StructField(
-                "protocol", new DataField<int?>("minReaderVersion"), new DataField<int?>("minWriterVersion"), List("readerFeatures"),
-                List("writerFeatures")),
+            new StructField("protocol", Int("minReaderVersion"), Int("minWriterVersion"), List("readerFeatures"), List("writerFeatures")),
         ]);
 
-        StructField File(string name, params Field[] fields) => new(name,
+        static StructField File(string name, params Field[] fields) => new(name,
         [
             Text("path"), .. fields,
-            .. IfRead(
-                "deletionVector", Text("storageType"), Text("pathOrInlineDv"), Long("offset"), Long("sizeInBytes"), Long("cardinality")),
+            new StructField(
+                "deletionVector", Text("storageType"), Text("pathOrInlineDv"), Int("offset"), Int("sizeInBytes"), Long("cardinality")),
         ]);
 
-        Field[] IfRead(string name, params Field[] fields) => isRead ? [new StructField(name, fields)] : [];
-
         static DataField Text(string name) => new(name, typeof(string), isNullable: true);
+
+        static DataField<int?> Int(string name) => new(name);
 
         static DataField<long?> Long(string name) => new(name);
 

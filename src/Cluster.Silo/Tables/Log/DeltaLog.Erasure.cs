@@ -16,7 +16,7 @@ internal sealed partial class DeltaLog
         // Another engine may have deleted the first commits. No version before the next checkpoint can then be read.
         var first = NewestCheckpoint(old).FirstOrDefault()?.Version + 1 ?? (old is [{ Version: 0 }, ..] ? 0 : long.MaxValue);
         return await ReadCommitsAsync(first, old.LastOrDefault()?.Version ?? -1, cancellationToken)
-            .Where(commit => commit.Actions.Any(action => action.Remove is { DataChange: true }))
+            .Where(commit => commit.Actions.Any(action => DropsRows(action.Remove)))
             .Select(commit => (long?)commit.Version).LastOrDefaultAsync(cancellationToken);
     }
 
@@ -31,7 +31,7 @@ internal sealed partial class DeltaLog
             {
                 var isExpired = remove.DeletionTimestamp <= removedBy;
                 removals[Uri.UnescapeDataString(remove.Path)] = isExpired ? version : long.MaxValue;
-                last = isExpired && remove.DataChange ? version : last;
+                last = isExpired && DropsRows(remove) ? version : last;
             }
         }
 
@@ -82,6 +82,9 @@ internal sealed partial class DeltaLog
 
         bool IsGone(string path) => gone.Contains(Uri.UnescapeDataString(path));
     }
+
+    /// <summary>A compaction drops the rows in a deletion vector, whose values the file's statistics have had until then.</summary>
+    private static bool DropsRows(RemoveAction? remove) => remove is { DataChange: true } or { DeletionVector: not null };
 
     /// <summary>Keeps the commit's length, which a reader may know from a listing. Returns whether anything has changed.</summary>
     private static bool BlankStatistics(byte[] commit, Func<string, bool> isGone)

@@ -55,11 +55,14 @@ internal sealed record LogAction
     public static LogAction Adding(TableFile file, bool changesData, DateTimeOffset now)
     {
         var path = string.Join('/', file.Path.Split('/').Select(Uri.EscapeDataString)).Replace("%3D", "=", StringComparison.Ordinal);
-        return new() { Add = new(path, file.Length, file.PartitionValues, now.ToUnixTimeMilliseconds(), changesData, file.Statistics) };
+        var add = new AddAction(path, file.Length, file.PartitionValues, now.ToUnixTimeMilliseconds(), changesData, file.Statistics);
+        return new() { Add = add with { DeletionVector = file.Deleted } };
     }
 
-    public static LogAction Removing(AddAction file, bool changesData, DateTimeOffset now) =>
-        new() { Remove = new(file.Path, now.ToUnixTimeMilliseconds(), changesData, true, file.PartitionValues, file.Size) };
+    public static LogAction Removing(AddAction file, bool changesData, DateTimeOffset now) => new()
+    {
+        Remove = new(file.Path, now.ToUnixTimeMilliseconds(), changesData, true, file.PartitionValues, file.Size, file.DeletionVector),
+    };
 }
 
 internal sealed record ProtocolAction(

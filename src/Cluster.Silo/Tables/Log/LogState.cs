@@ -11,6 +11,9 @@ internal sealed record LogState
 
     public const string VectorsSetting = "delta.enableDeletionVectors";
 
+    /// <summary>Lists the files of a version that a stream builds over several commits.</summary>
+    public const string StagedSetting = "cluster.mirror.staged";
+
     private const int RememberedOperations = 10_000;
 
     public long Version { get; private init; } = -1;
@@ -25,6 +28,7 @@ internal sealed record LogState
     /// <summary>The table's files by their unescaped paths, with the order in which they were added.</summary>
     public ImmutableDictionary<string, (long Order, AddAction Add)> Files { get; private init; } = [];
 
+    /// <summary>The last removal of each data file and each file of vectors. Other data files can still have their vectors there.</summary>
     public ImmutableDictionary<string, RemoveAction> Tombstones { get; private init; } = [];
 
     public ImmutableDictionary<string, TransactionAction> Transactions { get; private init; } = [];
@@ -32,7 +36,10 @@ internal sealed record LogState
     public bool IsAppendOnly => bool.TryParse(Setting("delta.appendOnly"), out var isSet) && isSet;
 
     /// <summary>Whether a writer may add deletion vectors.</summary>
-    public bool WritesVectors => bool.TryParse(Setting(VectorsSetting), out var isSet) && isSet;
+    public bool WritesVectors => bool.TryParse(Setting(VectorsSetting), out var isSet) && isSet
+        && Protocol?.WriterFeatures?.Contains(TableSubset.Vectors) == true;
+
+    public bool HasStagedFiles => Setting(StagedSetting) is { Length: > 0 };
 
     /// <summary>How columns are found in data files, if not by their names in the table.</summary>
     public string? ColumnMapping =>
@@ -49,6 +56,9 @@ internal sealed record LogState
 
     public string? Setting(string name) => Metadata?.Configuration?.GetValueOrDefault(name);
 
+    /// <summary>Returns the names of the files that hold this version's deletion vectors.</summary>
+    public HashSet<string> FindVectorNames() => [.. Files.Values.Select(file => file.Add.DeletionVector?.FindName()).OfType<string>()];
+
     public LogState Apply(long version, StoredFile source, IReadOnlyList<LogAction> actions)
     {
         var files = Files.ToBuilder();
@@ -59,6 +69,8 @@ internal sealed record LogState
         foreach (var remove in actions.Select(action => action.Remove).OfType<RemoveAction>())
         {
             var path = Uri.UnescapeDataString(remove.Path);
+            if (remove.DeletionVector?.FindPath() is { } vector)
+                KeepLater(vector, remove);
 
             // A checkpoint can have a tombstone for the same file with an earlier deletion vector.
             if (files.TryGetValue(path, out var live) && live.Add.DeletionVector != remove.DeletionVector && version == Version)
@@ -68,7 +80,7 @@ internal sealed record LogState
                 && remove.DeletionTimestamp - file.Add.ModificationTime < Retention.ShortLife.TotalMilliseconds
                 && TablePartitions.StemOf(path) == TablePartitions.StreamStem;
             if (!isShortLived)
-                tombstones[path] = remove;
+                KeepLater(path, remove);
         }
 
         foreach (var add in actions.Select(action => action.Add).OfType<AddAction>())
@@ -90,6 +102,13 @@ internal sealed record LogState
                 actions.Select(action => action.Txn).OfType<TransactionAction>().Select(txn => KeyValuePair.Create(txn.AppId, txn))),
             Added = added,
         };
+
+        // A checkpoint has a file's removals with each of its vectors, in any order.
+        void KeepLater(string path, RemoveAction remove)
+        {
+            if (!(tombstones.GetValueOrDefault(path)?.DeletionTimestamp > remove.DeletionTimestamp))
+                tombstones[path] = remove;
+        }
     }
 
     /// <summary>Removes the oldest operations, and the tombstones older than a time in Unix milliseconds.</summary>
@@ -108,6 +127,12 @@ internal sealed record LogState
         new() { MetaData = Metadata },
         .. Transactions.Values.Select(txn => new LogAction { Txn = txn }),
         .. Files.Values.OrderBy(file => file.Order).Select(file => new LogAction { Add = file.Add with { DataChange = false } }),
-        .. Tombstones.Values.Select(remove => new LogAction { Remove = remove with { DataChange = false } }),
+        .. Tombstones.Values.Where(remove => !IsLive(remove)).OrderByDescending(remove => remove.DeletionTimestamp)
+            .DistinctBy(remove => (remove.Path, remove.DeletionVector))
+            .Select(remove => new LogAction { Remove = remove with { DataChange = false } }),
     ];
+
+    /// <summary>Another engine's RESTORE adds a file again with an earlier vector.</summary>
+    private bool IsLive(RemoveAction remove) =>
+        Files.TryGetValue(Uri.UnescapeDataString(remove.Path), out var file) && file.Add.DeletionVector == remove.DeletionVector;
 }

@@ -7,16 +7,18 @@ namespace Cluster.Silo.Tables;
 /// <summary>The subset of Delta Lake that Cluster supports. Any other feature is rejected with an error that names it.</summary>
 internal static partial class TableSubset
 {
+    public const string Vectors = "deletionVectors";
+
     private const string LocalTimes = "timestampNtz";
     private const int ReaderWithFeatures = 3;
     private const int WriterWithFeatures = 7;
     private static readonly string[] FeaturesOfWriter2 = ["appendOnly", "invariants"];
-    private static readonly string[] WriterFeatures = [LocalTimes, "vacuumProtocolCheck", .. FeaturesOfWriter2];
+    private static readonly string[] WriterFeatures = [LocalTimes, Vectors, "vacuumProtocolCheck", .. FeaturesOfWriter2];
 
     /// <summary>A table can allow variants without having one. The schema's check refuses the type.</summary>
     private static readonly string[] ReaderFeatures =
     [
-        LocalTimes, "vacuumProtocolCheck", "columnMapping", "deletionVectors", "v2Checkpoint", "typeWidening", "typeWidening-preview",
+        LocalTimes, "vacuumProtocolCheck", "columnMapping", Vectors, "v2Checkpoint", "typeWidening", "typeWidening-preview",
         "variantType", "variantType-preview", "variantShredding", "variantShredding-preview",
     ];
 
@@ -24,12 +26,13 @@ internal static partial class TableSubset
     public static ProtocolAction ProtocolFor(TableSchema schema, ProtocolAction? earlier)
     {
         var hasLocalTimes = schema.Columns.Any(column => $"\"{column.Type}\"".Contains("\"timestamp_ntz\"", StringComparison.Ordinal));
-        return hasLocalTimes
-            ? new(
-                ReaderWithFeatures, WriterWithFeatures, [.. (earlier?.ReaderFeatures ?? []).Union([LocalTimes])],
-                [.. (earlier?.WriterFeatures ?? FeaturesOfWriter2).Union([LocalTimes])])
-            : earlier ?? new(1, 2);
+        return hasLocalTimes ? WithFeature(earlier, LocalTimes) : earlier ?? new(1, 2);
     }
+
+    /// <summary>Adds a feature that both readers and writers must know.</summary>
+    public static ProtocolAction WithFeature(ProtocolAction? earlier, string feature) => new(
+        ReaderWithFeatures, WriterWithFeatures, [.. (earlier?.ReaderFeatures ?? []).Union([feature])],
+        [.. (earlier?.WriterFeatures ?? FeaturesOfWriter2).Union([feature])]);
 
     /// <summary>Returns a table's schema, or throws if Cluster cannot read the table.</summary>
     public static TableSchema SchemaOf(string location, LogState state)

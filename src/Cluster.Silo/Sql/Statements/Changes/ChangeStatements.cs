@@ -137,7 +137,7 @@ internal sealed class ChangeStatements(
             if ((edit.FindVersion(table) ?? await TryCommitAsync(run, operation, prepare, stop).ConfigureAwait(false)) is { } version)
                 return (entry.Name, version, RowCounts.Of(await table.Log.ReadCommitAsync(version, stop).ConfigureAwait(false)));
 
-            await table.TryDeleteAsync(edit.Added).ConfigureAwait(false);
+            await table.TryDeleteAsync(edit.Uploaded).ConfigureAwait(false);
             attempt.Warnings.Clear();
             attempt.Plan = null;
         }
@@ -159,7 +159,7 @@ internal sealed class ChangeStatements(
         }
         catch
         {
-            await table.TryDeleteAsync(run.Edit.Added).ConfigureAwait(false);
+            await table.TryDeleteAsync(run.Edit.Uploaded).ConfigureAwait(false);
             if (reads.Count > 0)
                 await run.Destination.DeleteExceptAsync(stores, [], CancellationToken.None).ConfigureAwait(false);
 

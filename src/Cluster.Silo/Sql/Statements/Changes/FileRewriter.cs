@@ -35,7 +35,7 @@ internal sealed class FileRewriter(
             : (File: target.Files[(int)(long)row[0]!], Changed: (long)row[1]!, Deleted: (long)row[2]!)).ToList();
 
         var parts = new List<QueryPart>();
-        var remaining = touched.Where(one => one.Deleted != one.File.Rows).Select(one => one.File);
+        var remaining = touched.Where(one => one.Deleted != one.File.LiveRows).Select(one => one.File);
         foreach (var files in TableMaintenance.Pack(remaining, options.Value.FileBytes / 2))
         {
             var (from, to) = (target.FirstPositionOf(files[0]), target.FirstPositionOf(files[^1]) + (1L << PinnedTable.RowBits));
@@ -51,7 +51,7 @@ internal sealed class FileRewriter(
         var (written, plan) = await RunAsync(parts, stop).ConfigureAwait(false);
         var (inserted, deleted) = (changes.Sum(file => file.RangeOf(position).Nulls!.Value), touched.Sum(one => one.Deleted));
         if (touched.TrueForAll(one => one.File.Rows is not null)
-            && touched.Sum(one => one.File.Rows) - deleted + inserted != written.Sum(file => file.Rows))
+            && touched.Sum(one => one.File.LiveRows) - deleted + inserted != written.Sum(file => file.Rows))
         {
             throw new TableException($"A file of {target.TableName} has other rows than the log says. Nothing was changed.");
         }
