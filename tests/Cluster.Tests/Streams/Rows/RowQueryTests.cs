@@ -47,6 +47,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             + "FROM follow(), unnest(tags) t(tag) WHERE id IN (SELECT 2 * id FROM other())",
         "SELECT v.n, count(*) AS same FROM (SELECT {n: ['a, \"b', NULL, 'NULL', ' ', shop]} AS v, id FROM follow()) "
             + "SEMI JOIN other() USING (id) GROUP BY v",
+        "SELECT o.id, p.ts FROM follow() o ASOF LEFT JOIN other() p ON nullif(o.user[-1], '1') = nullif(p.user[-1], '1') AND o.ts >= p.ts",
         "SELECT shop, weight // 10 AS w, grouping(w, shop) AS g, median(price) AS m, count(*) FILTER (paid AND items > 0) AS n "
             + "FROM follow() GROUP BY ROLLUP (shop, w) HAVING grouping(w) = 1 OR n > 0",
         "SELECT o.paid, p.shop, grouping(p.shop) AS g, count(*) AS n, approx_count_distinct(o.user) AS users "
@@ -211,16 +212,15 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             Append($"FROM orders WHERE id >= {rows - 80} AND id < {rows}");
             await Assert.AllAsync(streams, async pair =>
             {
-                await ReadsAsync(pair.Value, pair.Key.Contains("other()", StringComparison.Ordinal) ? 2 * rows : rows);
+                var events = pair.Key.Contains("other()", StringComparison.Ordinal) ? 2 * rows : rows;
+                var status = await Eventually.GivesAsync(
+                    () => pair.Value.GetStatusAsync(Token), status => status.Events == events || status.Problem is not null);
+                Assert.True(status.Problem is null, $"{pair.Key}: {status.Problem}");
                 var view = await Sql.QueryAsync(SqlQuery.FromText(Orders.AsText($"FROM {pair.Value.Name}")), Token);
                 Assert.Equal(_orders.Lines(Batch(pair.Key, rows)), view.Rows.Select(Orders.Line).Order(StringComparer.Ordinal));
             });
         }
     }
-
-    private static async Task ReadsAsync(StreamJob stream, long events) => Assert.Null(
-        (await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status =>
-            status.Events == events || status.Problem is not null)).Problem);
 
     private async Task CheckFinalRowsAsync(bool freesState, params string[] queries)
     {

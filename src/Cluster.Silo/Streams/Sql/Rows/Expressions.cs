@@ -128,6 +128,7 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
         {
             Sides = HasColumns(left) && HasColumns(right) ? (await TextAsync(left!), await TextAsync(right!)) : null,
             IsEquality = condition.Type() is "COMPARE_EQUAL" or "COMPARE_NOT_DISTINCT_FROM",
+            MatchesNull = condition.Type() == "COMPARE_NOT_DISTINCT_FROM",
             Bounds = [.. bounds],
         };
     }

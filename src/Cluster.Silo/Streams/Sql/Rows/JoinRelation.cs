@@ -11,6 +11,9 @@ internal sealed record Condition(string Sql)
 
     public bool IsEquality { get; init; }
 
+    /// <summary>Whether it is IS NOT DISTINCT FROM.</summary>
+    public bool MatchesNull { get; init; }
+
     /// <summary>Each says that one time column is at most some microseconds after another.</summary>
     public (string Column, string Other, long After)[] Bounds { get; init; } = [];
 
@@ -52,9 +55,9 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
     private bool IsInner => Kind == "INNER" && !IsAsOf;
 
     /// <summary>The comparisons between the two sides, each with the left side first.</summary>
-    public IEnumerable<(string Left, string Right)> Compared(bool onlyEqualities) =>
+    public IEnumerable<(string Left, string Right)> Compared(Func<Condition, bool>? isChosen = null) =>
         from condition in Conditions
-        where condition.Sides is not null && (condition.IsEquality || !onlyEqualities)
+        where condition.Sides is not null && isChosen?.Invoke(condition) != false
         let sides = condition.Sides.GetValueOrDefault()
         from pair in new[] { sides, (Left: sides.Right, Right: sides.Left) }
         where Left.Covers(pair.Left) && Right.Covers(pair.Right)

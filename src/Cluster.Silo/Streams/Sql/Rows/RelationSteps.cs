@@ -46,11 +46,18 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
     private static OpenStep Reading(RowStepKind kind, params int[] tables) =>
         new($"SELECT * FROM {StepWriter.NameOf(tables[0])}", new(kind, tables));
 
-    /// <summary>Of right rows with the same time, an ASOF join must choose the same one in each run.</summary>
-    private static string WithoutTies(JoinRelation join, string right, string[] columns) => !join.IsAsOf ? right
-        : $"SELECT * FROM ({right}) QUALIFY row_number() OVER ("
-            + $"{StepWriter.Clause("PARTITION BY", join.Compared(onlyEqualities: false).Select(pair => pair.Right).Append(Tag))} "
-            + $"{StepWriter.Clause("ORDER BY", columns)}) = 1";
+    /// <summary>
+    /// The right rows that a join may match. Of those with the same time, an ASOF join must choose the same one in each run. With several
+    /// keys, and the tag is one, DuckDB's ASOF join would also match NULL with NULL.
+    /// </summary>
+    private static string Candidates(JoinRelation join, string right, string[] columns)
+    {
+        var known = join.Compared(condition => !condition.MatchesNull).Select(pair => $"({pair.Right}) IS NOT NULL").Append("true");
+        return !join.IsAsOf ? right
+            : $"SELECT * FROM ({right}) WHERE {string.Join(" AND ", known)} QUALIFY row_number() OVER ("
+                + $"{StepWriter.Clause("PARTITION BY", join.Compared().Select(pair => pair.Right).Append(Tag))} "
+                + $"{StepWriter.Clause("ORDER BY", columns)}) = 1";
+    }
 
     private OpenStep Open(Scan scan, string[] used)
     {
@@ -93,7 +100,7 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
     private async Task<List<OpenStep>> OpenAsync(JoinRelation join, string[] used)
     {
         var (on, times) = (string.Join(" AND ", join.Conditions.Select(one => $"({one.Sql})").DefaultIfEmpty("true")), join.ExpiresAt);
-        if (join.IsAsOf && join.Compared(onlyEqualities: false).Count() < join.Conditions.Length)
+        if (join.IsAsOf && join.Compared().Count() < join.Conditions.Length)
             throw Refusal.Of("a condition of its ASOF JOIN does not compare the two sides", "Move that condition to a subquery.");
 
         var (kind, columns) = ($"{(join.IsAsOf ? "ASOF " : "")}{join.Kind} JOIN", join.Right.UsedBy([.. used, on]));
@@ -101,9 +108,9 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
         var right = await OpenAsync(join.Right, columns);
         var left = await OpenAsync(join.Left, [.. used, on, join.IsRowWise ? right[0].Sql : null]);
         if (join.IsRowWise)
-            return left.ConvertAll(step => step.Select(used, $"{kind} ({WithoutTies(join, right[0].Sql, columns)}) r ON {on}", tag));
+            return left.ConvertAll(step => step.Select(used, $"{kind} ({Candidates(join, right[0].Sql, columns)}) r ON {on}", tag));
 
-        var pairs = join.Compared(onlyEqualities: true).ToList();
+        var pairs = join.Compared(condition => condition.IsEquality).ToList();
         if (pairs.Count == 0 && !join.Left.HasAtMostOneRow && !join.Right.HasAtMostOneRow && !join.Left.IsConstant && times.Contains(null))
         {
             throw Refusal.Of(
@@ -119,7 +126,7 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
             await SideAsync(join.Right, right, pairs.Select(pair => pair.Right), times[1], mayExpire: !join.IsAsOf),
         ];
         var joined = Reading(RowStepKind.Join, tables).Select(
-            used, $"{kind} ({WithoutTies(join, Reading(RowStepKind.Join, tables[1]).Sql, columns)}) r ON l.{Tag} = r.{Tag} AND {on}", tag);
+            used, $"{kind} ({Candidates(join, Reading(RowStepKind.Join, tables[1]).Sql, columns)}) r ON l.{Tag} = r.{Tag} AND {on}", tag);
         return [joined with { Step = joined.Step with { Outer = join.Outer } }];
 
         Task<int> SideAsync(Relation side, List<OpenStep> steps, IEnumerable<string> keys, string? time, bool mayExpire) => writer.EndAsync(
