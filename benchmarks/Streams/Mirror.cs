@@ -7,13 +7,16 @@ using Npgsql;
 
 namespace Cluster.Benchmarks.Streams;
 
-/// <summary>Streams over PostgreSQL on one silo: a copy beside logical replication, and a joined sum under a steady load.</summary>
-internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, CancellationToken cancellationToken)
+/// <summary>
+/// Streams over PostgreSQL on one silo: a copy beside logical replication, and a large copy and a joined sum under a steady load.
+/// </summary>
+internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, string tables, CancellationToken cancellationToken)
 {
     private const string Orders = "CREATE TABLE orders (id bigint PRIMARY KEY, customer_id int, amount numeric(9, 2), note text)";
-    private const string Digest = "SELECT concat(count(*), ' ', sum(amount * (id % 1000))) FROM orders";
+    private const string Digest = "SELECT concat(count(*), ' ', sum(amount * (id % 1000))) FROM ";
+    private const string Source = "follow_postgres('shop', 'orders')";
 
-    public static async Task RunAsync(int runs, CancellationToken cancellationToken)
+    public static async Task RunAsync(string name, int runs, CancellationToken cancellationToken)
     {
         await using var source = await StartAsync("wal_level=logical");
         await using var target = await StartAsync("wal_retrieve_retry_interval=20ms");
@@ -22,9 +25,15 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, Cance
         await using var replica = NpgsqlDataSource.Create($"{target.ConnectionString};Database=postgres");
         await using var silos = await SiloProcesses.StartAsync(
             NodeAssembly.Path, 1, cancellationToken, new Dictionary<string, string> { ["ConnectionStrings__shop"] = connection });
-        var benchmark = new Mirror(shop, await silos.ConnectAsync(cancellationToken), cancellationToken);
-        await benchmark.CompareAsync(replica, new(connection), runs);
-        foreach (var rows in new[] { 100_000, 1_000_000 })
+        var tables = Path.Combine(silos.Folder, "files", "tables");
+        var benchmark = new Mirror(shop, await silos.ConnectAsync(cancellationToken), tables, cancellationToken);
+        if (name == "mirror")
+            await benchmark.CompareAsync(replica, new(connection), runs);
+
+        if (name == "mirror-writes")
+            await benchmark.MeasureWritesAsync(seconds: 24 * runs);
+
+        foreach (var rows in name == "mirror-view" ? [100_000, 1_000_000] : Array.Empty<int>())
             await benchmark.MeasureViewAsync(rows, seconds: 15 * runs, silos.Silos[0].Id);
 
         static async Task<PostgresServer> StartAsync(string setting) =>
@@ -32,7 +41,7 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, Cance
                 ?? throw new InvalidOperationException(PostgresServer.WhyNot);
     }
 
-    /// <summary>Each contender catches up with the same backlog, while the other is stopped.</summary>
+    /// <summary>Each contender catches up with the same backlog, while the others are stopped.</summary>
     private async Task CompareAsync(NpgsqlDataSource replica, NpgsqlConnectionStringBuilder source, int runs)
     {
         const int Rows = 1_000_000, Transactions = 50_000, Changes = 10 * Transactions;
@@ -42,8 +51,10 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, Cance
         await QueryAsync(replica, "CREATE SUBSCRIPTION peer CONNECTION "
             + $"'host={source.Host} port={source.Port} user={source.Username} dbname=postgres password={source.Password}' "
             + "PUBLICATION peer");
-        await ExecuteAsync("CREATE STREAM copies MIRROR follow_postgres('shop', 'orders')");
-        var (theirs, ours, last) = (new List<double>(), new List<double>(), Rows);
+        await ExecuteAsync($"CREATE STREAM marked_copy WITH (deletion_vectors = true) MIRROR {Source} AS marked");
+        await ExecuteAsync($"CREATE STREAM rewritten_copy MIRROR {Source} AS rewritten");
+        var (results, last) = (new List<(int Run, string Table, double Seconds, double Processor, double Bytes)>(), Rows);
+        using var written = new WrittenFiles(tables);
 
         // The first round takes the snapshots, and the second warms up.
         for (var run = 0; run < runs + 2; run++)
@@ -59,31 +70,74 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, Cance
                 END LOOP; END $$
                 """);
             last += run == 0 ? 1 : Transactions;
-            theirs.Add(await CatchUpAsync(
-                sql => QueryAsync(replica, sql), sql => QueryAsync(replica, $"ALTER SUBSCRIPTION peer {sql}"), "ENABLE", "DISABLE"));
-            ours.Add(await CatchUpAsync(
-                async sql => (await cluster.Sql.QueryAsync<string>(SqlQuery.FromText(sql), cancellationToken))[0],
-                sql => ExecuteAsync($"ALTER STREAM copies {sql}"), "START", "STOP"));
+            await CatchUpAsync(
+                run, "orders", sql => QueryAsync(replica, sql), sql => QueryAsync(replica, $"ALTER SUBSCRIPTION peer {sql}"), "ENABLE",
+                "DISABLE");
+            foreach (var copy in (string[])["marked", "rewritten"])
+                await CatchUpAsync(run, copy, QueryCopyAsync, sql => ExecuteAsync($"ALTER STREAM {copy}_copy {sql}"), "START", "STOP");
         }
 
-        Console.WriteLine($"A copy of {Rows:N0} rows, {runs} alternating runs of {Changes:N0} changes: "
-            + $"logical replication {Describe(theirs[2..])}, Cluster {Describe(ours[2..])}");
-        await QueryAsync(replica, "DROP SUBSCRIPTION peer");
-        await ExecuteAsync("DROP STREAM copies");
-
-        static string Describe(List<double> seconds) =>
-            $"{Changes / Statistics.Median(seconds):N0} changes/s ({seconds.Min():F1} to {seconds.Max():F1} s)";
-
-        async Task<double> CatchUpAsync(Func<string, Task<string>> query, Func<string, Task> alter, string start, string stop)
+        Console.WriteLine($"A copy of {Rows:N0} rows, {runs} alternating runs of {Changes:N0} changes:");
+        foreach (var own in results.Where(result => result.Run >= 2).GroupBy(result => result.Table))
         {
-            var (expected, began) = (await QueryAsync(shop, Digest), Stopwatch.GetTimestamp());
+            var name = own.Key switch { "orders" => "logical replication", "marked" => "with deletion vectors", _ => "without them" };
+            var seconds = own.Select(result => result.Seconds).ToList();
+            Console.WriteLine($"  {name}: {Changes / Statistics.Median(seconds):N0} changes/s "
+                + $"({seconds.Min():F1} to {seconds.Max():F1} s), processor {Statistics.Median([.. own.Select(one => one.Processor)]):F1} s"
+                + (own.Key == "orders" ? "" : $", {own.Average(result => result.Bytes) / 1e6:N0} MB written in a run"));
+        }
+
+        async Task CatchUpAsync(
+            int run, string table, Func<string, Task<string>> query, Func<string, Task> alter, string start, string stop)
+        {
+            var expected = await QueryAsync(shop, $"{Digest}orders");
+            var (bytes, processor, began) = (written.Bytes, ProcessorTime.OfFamily(), Stopwatch.GetTimestamp());
             await alter(start);
-            while (await query($"SELECT concat(count(*)) FROM orders WHERE id = {(4 * last) - 1}") == "0")
+            while (await query($"SELECT concat(count(*)) FROM {table} WHERE id = {(4 * last) - 1}") == "0")
                 await Task.Delay(100, cancellationToken);
 
             var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            results.Add((run, table, seconds, (ProcessorTime.OfFamily() - processor)?.TotalSeconds ?? 0, written.Bytes - bytes));
             await alter(stop);
-            return await query(Digest) == expected ? seconds : throw new InvalidOperationException("A copy differs from its source.");
+            if (await query(Digest + table) != expected)
+                throw new InvalidOperationException("A copy differs from its source.");
+        }
+    }
+
+    /// <summary>A hundred transactions a second each change ten random rows. A row has its size in the snapshot's files.</summary>
+    private async Task MeasureWritesAsync(int seconds)
+    {
+        const int Rows = 10_000_000;
+        await LoadAsync(Rows);
+        await ExecuteAsync($"CREATE STREAM copies WITH (deletion_vectors = true) MIRROR {Source}");
+        await WaitUntilEqualAsync();
+        var folder = new DirectoryInfo(Path.Combine(tables, "orders"));
+        var rowBytes = (double)folder.GetFiles("*.parquet").Sum(file => file.Length) / Rows;
+
+        // A file is rewritten when a fifth of its rows are deleted. With a tenth, its vector already has its greatest size.
+        await QueryAsync(shop, "UPDATE orders SET amount = amount + 1 WHERE hashint8(id) % 10 = 0");
+        await WaitUntilEqualAsync();
+        using var written = new WrittenFiles(tables);
+        var (commits, start) = (CountCommits(), Stopwatch.GetTimestamp());
+        for (var i = 0; i < 100 * seconds; i++)
+        {
+            await Task.Delay(Math.Max(0, (10 * i) - (int)Stopwatch.GetElapsedTime(start).TotalMilliseconds), cancellationToken);
+            var ids = string.Join(", ", Enumerable.Range(0, 10).Select(_ => Random.Shared.Next(Rows)));
+            await QueryAsync(shop, $"SET synchronous_commit = off; UPDATE orders SET amount = amount + 1 WHERE id IN ({ids})");
+        }
+
+        var (elapsed, changed) = (Stopwatch.GetElapsedTime(start).TotalSeconds, 1000 * seconds * rowBytes);
+        await WaitUntilEqualAsync();
+        Console.WriteLine($"A copy of {Rows:N0} rows of {rowBytes:F0} bytes, {1000 * seconds / elapsed:N0} changes/s for {elapsed:F0} s: "
+            + $"{CountCommits() - commits} commits wrote {written.Bytes / 1e6:F1} MB for {changed / 1e6:F1} MB of changed rows, "
+            + $"{written.Bytes / changed:F1} times as much. Rewriting the large files later adds 4 to that factor.");
+
+        int CountCommits() => folder.GetFiles("*.json", SearchOption.AllDirectories).Length;
+
+        async Task WaitUntilEqualAsync()
+        {
+            for (var expected = await QueryAsync(shop, $"{Digest}orders"); await QueryCopyAsync($"{Digest}orders") != expected;)
+                await Task.Delay(2000, cancellationToken);
         }
     }
 
@@ -142,6 +196,9 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, Cance
 
     private Task<SqlStatementResult> ExecuteAsync(string statement) =>
         cluster.Sql.ExecuteAsync(SqlQuery.FromText(statement), cancellationToken);
+
+    private async Task<string> QueryCopyAsync(string sql) =>
+        (await cluster.Sql.QueryAsync<string>(SqlQuery.FromText(sql), cancellationToken))[0];
 
     private async Task<string> QueryAsync(NpgsqlDataSource database, string sql)
     {

@@ -25,7 +25,8 @@ internal static class StreamsBenchmarkCommand
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var only =
             new Option<string?>("--only") { Description = "One measurement. Expiry (ten minutes), SQL and mirror run only if named." }
-            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry", "sql", "sql-epochs", "mirror");
+            .AcceptOnlyFromAmong(
+                "throughput", "latency", "recovery", "expiry", "sql", "sql-epochs", "mirror", "mirror-writes", "mirror-view");
         var alone = new Option<bool>("--alone") { Description = "Measure SQL without Spark." };
         var command = new Command(
             "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill, SQL beside Spark.")
@@ -36,8 +37,8 @@ internal static class StreamsBenchmarkCommand
         {
             switch (arguments.GetValue(only))
             {
-                case "mirror":
-                    await Mirror.RunAsync(arguments.GetValue(runs), cancellationToken);
+                case ("mirror" or "mirror-writes" or "mirror-view") and var name:
+                    await Mirror.RunAsync(name, arguments.GetValue(runs), cancellationToken);
                     return;
                 case "sql":
                     await ContinuousSql.CompareAsync(arguments.GetValue(alone), arguments.GetValue(runs), cancellationToken);
