@@ -10,7 +10,7 @@ namespace Cluster.Programs.Streams;
 /// <summary>Random SQL streams on real silo processes that are killed, with their workers, while the input grows.</summary>
 public sealed class SqlStreamFaultTests : IDisposable
 {
-    private const int ExpirySeconds = 20;
+    private const int ExpirySeconds = 60;
 
     private const string Columns = "columns = {k: 'VARCHAR', g: 'BIGINT', n: 'BIGINT', d: 'DECIMAL(18,2)', t: 'TIMESTAMP'}";
 
@@ -62,7 +62,7 @@ public sealed class SqlStreamFaultTests : IDisposable
         }
 
         var killing = KillAsync(silos, cluster, new Random(seed));
-        while (!killing.IsCompleted)
+        while (!killing.IsCompleted || DateTime.UtcNow <= expired)
         {
             Grow(random, random.Next(20));
             await Task.Delay(100, Ended);
@@ -73,7 +73,6 @@ public sealed class SqlStreamFaultTests : IDisposable
         cluster = await silos.ConnectAsync(Ended);
 
         // These events pass no filter, and close the last window.
-        await Eventually.TrueAsync(() => DateTime.UtcNow > expired, "the last rows leave the filter on the current time");
         Grow(random, 1, """{"t": "2025-01-01 00:00:00"}""");
         await ReadAsync(cluster, _events);
         await Eventually.GivesAsync(() => cluster.Streams.Get("s0").GetStatusAsync(Ended), status => status.Watermark?.Year == 2025);
