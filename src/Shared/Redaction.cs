@@ -33,6 +33,7 @@ internal static class Redaction
     {
         Problem = Hide(stream.Problem),
         HeldAt = stream.HeldAt is null ? null : new DeadLetter("(hidden)", "(hidden)", Notice),
+        Copies = stream.Copies.Select(copy => copy with { Message = Hide(copy.Message) }).ToArray(),
         Warnings = stream.Warnings.Take(1).Select(_ => $"The stream has warnings. {Notice}").ToArray(),
     };
 

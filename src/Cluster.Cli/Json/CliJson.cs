@@ -99,6 +99,7 @@ internal sealed partial class CliJson : JsonSerializerContext
             new JsonStringEnumConverter<SagaStepState>(),
             new JsonStringEnumConverter<StreamOperatorKind>(),
             new JsonStringEnumConverter<StreamState>(),
+            new JsonStringEnumConverter<TableCopyState>(),
             new JsonStringEnumConverter<TransactionAbortCause>(),
             new JsonStringEnumConverter<TransactionEventKind>(),
             new JsonStringEnumConverter<TransactionState>(),

@@ -118,6 +118,15 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
         if (status.Views.Count > 0)
             context.WriteLine($"views for 'cluster sql': {string.Join(", ", status.Views)}");
 
+        if (status.Copies.Count > 0)
+        {
+            var copies = PlainTable.Create("COPY", "SOURCE", "STATE");
+            foreach (var copy in status.Copies)
+                copies.AddTexts(KeyText.Display(copy.Table, 80), KeyText.Display(copy.Source, 80), $"{copy.State}");
+
+            context.Terminal.OutputConsole().Write(copies);
+        }
+
         // While an epoch is overdue, the figures of the last one would make the stream look busy.
         if (status.Stages.Count > 0 && status.Operators is not [{ PerSecond: null }, ..])
         {

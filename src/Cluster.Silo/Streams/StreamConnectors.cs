@@ -2,6 +2,7 @@ using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Delta;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Silo.Streams.Sql.Sources;

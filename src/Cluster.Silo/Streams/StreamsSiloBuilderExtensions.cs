@@ -6,6 +6,7 @@ using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql;
 using Cluster.Silo.Streams.Sql.Rows;
@@ -37,6 +38,8 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<DatabaseColumns>();
         builder.Services.AddSingleton<StreamPreparation>();
         builder.Services.AddSingleton<MirrorPreparation>();
+        builder.Services.AddSingleton<MirrorStatements>();
+        builder.Services.AddSingleton<CopyWarnings>();
         builder.Services.AddSingleton<SourceColumns>();
         builder.Services.AddSingleton<SinkCheck>();
         builder.Services.AddSingleton<StreamCatalog>();

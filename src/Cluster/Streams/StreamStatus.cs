@@ -23,6 +23,9 @@ public sealed record StreamStatus
     [Id(20)]
     private readonly StreamOperator[]? _operators;
 
+    [Id(42)]
+    private readonly TableCopy[]? _copies;
+
     /// <summary>Gets the stream's name.</summary>
     [Id(0)]
     public required string Name { get; init; }
@@ -129,6 +132,13 @@ public sealed record StreamStatus
     /// on a silo of a release without these statistics.
     /// </summary>
     public IReadOnlyList<StreamOperator> Operators { get => _operators ?? []; init => _operators = value?.ToArray(); }
+
+    /// <summary>Gets the state of each plain copy of a PostgreSQL table. Empty for other streams.</summary>
+    public IReadOnlyList<TableCopy> Copies { get => _copies ?? []; init => _copies = value?.ToArray(); }
+
+    /// <summary>Gets whether <see cref="Problem"/> is only about some of the <see cref="Copies"/>, while the others continue.</summary>
+    [Id(43)]
+    public bool IsProblemOfCopies { get; init; }
 }
 
 /// <summary>The role of an operator in a stream.</summary>

@@ -17,8 +17,10 @@ namespace Cluster.Silo.Sql.Inputs;
 internal sealed record BoundQuery(
     SqlQuestion Question, OrderedDictionary<string, SqlQuestion> Views, IReadOnlyList<NamedTable> StreamViews, string Notes)
 {
+    public IReadOnlyList<string?> TableWarnings { get; init; } = [];
+
     /// <summary>Release 0.4.0 stored a view of the database postgresql in this form, without the types on which its casts rely.</summary>
-    public IEnumerable<string> Warnings => StreamViews.Select(view => view.Warning).OfType<string>().Concat(
+    public IEnumerable<string> Warnings => StreamViews.Select(view => view.Warning).Concat(TableWarnings).OfType<string>().Concat(
         from view in Views
         let text = view.Value.Text
         where text.StartsWith("SELECT * FROM (", StringComparison.Ordinal) && text.Contains(") _q(\"", StringComparison.Ordinal)
@@ -92,7 +94,11 @@ internal sealed class QueryBinder
             question with { Text = text, Inputs = readsStores || text != question.Text ? _inputs : null },
             _views,
             [.. _streamViews.Values.OfType<NamedTable>()],
-            notes);
+            notes)
+        {
+            TableWarnings = _streams is null ? [] : await Task.WhenAll(
+                _tables.Current.Select(use => _streams.FindWarningAsync(use.Name, use.Table, cancellationToken))).ConfigureAwait(false),
+        };
     }
 
     private async Task<string> BindAsync(string text, WorkerFrame frame, Scope scope, CancellationToken cancellationToken)

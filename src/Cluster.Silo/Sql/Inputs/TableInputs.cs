@@ -13,6 +13,11 @@ internal sealed class TableInputs(DeltaTables logs)
 
     public bool IsEmpty => _uses.Count == 0;
 
+    /// <summary>The tables whose newest rows are read. The table that a statement changes is not among them.</summary>
+    public IEnumerable<(string Name, TableSnapshot Table)> Current => _uses
+        .Where(use => use.Use is { At: null, IsDescribed: false } && use.Table != Target?.Table)
+        .Select(use => (Name: use.Name.Split('@')[0], use.Table)).DistinctBy(use => use.Name);
+
     public ChangeTarget? Target { get; set; }
 
     /// <summary>Evaluates the expression of <c>AT (TIMESTAMP => ...)</c>.</summary>

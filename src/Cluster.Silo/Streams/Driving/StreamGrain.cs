@@ -3,6 +3,7 @@ using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Files;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -110,15 +111,24 @@ internal sealed class StreamGrain(
 
     public async Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken)
     {
-        HeldEvent? held = null;
+        DeadLetter? letter = null;
         await ChangeAsync(
             async () =>
             {
-                if ((held = (IsRunning ? _cluster?.Held : null) ?? Current?.Record.Held) is not null)
+                var driver = IsRunning ? _cluster : null;
+                if ((driver?.Held ?? Current?.Record.Held) is { } held)
+                {
+                    letter = held.Letter;
                     await AlterAsync(record => record.Skipping(held), runs: Current!.Record.Phase != StreamPhase.Stopped);
+                }
+                else if (Current is var (plan, _, record) && MirrorStatus.Skip(plan, record, driver?.CopyProblems) is var (next, skipped))
+                {
+                    letter = skipped;
+                    await AlterAsync(stream => stream.Plan.Revision == plan.Revision ? stream with { Plan = next } : throw Conflict());
+                }
             },
             cancellationToken);
-        return held?.Letter;
+        return letter;
     }
 
     public async Task<bool> RewindAsync(long time, CancellationToken cancellationToken)

@@ -101,8 +101,10 @@ internal sealed class StreamGraph
     {
         IEventNode { Source: SqlSource source } => $"{source.Kind} {source.Name}",
         IOutputNode { Sink: SqlSink sink } => $"{sink.Kind} {sink.Name}",
+        IEventNode { Source: PostgresTables { Tables: [] } source } => $"Postgres {source.Database}",
         IEventNode { Source: PostgresTables source } => $"Postgres {string.Join(", ", source.Tables.Select(table => table.Name))}",
-        IOutputNode { Sink: MirrorOutput sink } => $"Table {string.Join(", ", sink.Tables)}",
+        IOutputNode { Sink: MirrorOutput sink } =>
+            $"Table {string.Join(", ", sink.Tables.Concat(sink.Schemas.Select(name => $"{name}.*")))}",
         IViewNode view => view.Settings.Name,
         _ => StreamPieces.TitleOf(node),
     };

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -59,6 +60,11 @@ internal sealed class StreamSilos(
     public string? ProgressOf(StreamRecord record) => _inputs
         .Select((input, source) => input.ProgressAt(record.Parts.GetValueOrDefault(new AssignedPart(source, "changes", null).Key)))
         .FirstOrDefault(progress => progress is not null);
+
+    /// <inheritdoc cref="MirrorSink.Problems"/>
+    public IReadOnlyDictionary<string, string>? CopyProblems => _sinks?.Open.OfType<MirrorSink>().FirstOrDefault()?.Problems;
+
+    public DateTimeOffset Now => services.Time.GetUtcNow();
 
     /// <inheritdoc cref="StreamDriver.Reports"/>
     public IReadOnlyList<EpochReport> Reports => _driver?.Reports ?? [];

@@ -1,4 +1,5 @@
 using Cluster.Silo.Compute;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -19,7 +20,7 @@ internal static class StreamStatuses
         var silence = reports.OrderBy(report => report.SilentClock).Select(report => report.Silence).OfType<string>().Take(1)
             .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of "
                 + (plan.Sql is null ? "WithTime." : "idle => INTERVAL ... in its window or watermark."));
-        return new StreamStatus
+        var status = new StreamStatus
         {
             Name = plan.Name,
             Query = plan.Sql,
@@ -55,6 +56,7 @@ internal static class StreamStatuses
             Operators = driver?.Operators ?? [],
             Views = plan.Of(PieceKind.View).Select(view => view.Name!).ToArray(),
         };
+        return MirrorStatus.Complete(status, plan, record, driver?.CopyProblems, driver?.Now);
     }
 
     /// <summary>Returns warnings about lost events and doubtful predictions that the user may not expect.</summary>

@@ -1,11 +1,13 @@
 using Cluster.Silo.Sql;
+using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Tables;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <summary>Reads views: from the memory of the silos while their stream runs, and otherwise from the grain storage.</summary>
-internal sealed class ViewReader(StreamServices services, StreamFinder finder) : INamedTables
+internal sealed class ViewReader(StreamServices services, StreamFinder finder, CopyWarnings copies) : INamedTables
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -36,6 +38,9 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
 
         return null;
     }
+
+    Task<string?> INamedTables.FindWarningAsync(string name, TableSnapshot table, CancellationToken cancellationToken) =>
+        copies.FindAsync(name, table, cancellationToken);
 
     async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken)
     {

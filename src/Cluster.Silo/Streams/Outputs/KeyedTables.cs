@@ -1,5 +1,6 @@
 using Cluster.Formats;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Sql;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
@@ -37,6 +38,17 @@ internal sealed class KeyedTables(
         if (deletionVectors)
             await writes.EnableDeletionVectorsAsync(await FindAsync(name, cancellationToken), cancellationToken);
     }
+
+    /// <summary>Names a stream in a table's log before its first epoch, so that queries get its warnings. One ID has one effect.</summary>
+    public Task ClaimAsync(string name, StreamOutput output, string id, string warning, CancellationToken cancellationToken) =>
+        PublishAsync(
+            name, new($"{ApplicationOf(output)}-claim-{id}", 0),
+            run =>
+            {
+                run.Edit.Configure(CopyHeading.WarningSetting, warning);
+                return Task.CompletedTask;
+            },
+            cancellationToken);
 
     /// <exception cref="TableException">The table is missing.</exception>
     public async Task<TableWrite> FindAsync(string name, CancellationToken cancellationToken) =>

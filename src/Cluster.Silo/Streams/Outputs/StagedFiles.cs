@@ -48,6 +48,27 @@ internal static class StagedFiles
         await table.LocateAsync([.. edit.Adopted, .. TableFile.VectorsOf(edit.Adopted)], cancellationToken);
     }
 
+    /// <summary>Gives up the staged files, if there are any. A vacuum deletes them.</summary>
+    public static void Discard(ChangeRun run)
+    {
+        if (!ExistIn(run.Target.Table))
+            return;
+
+        run.Edit.Configure(Setting, "");
+        ProtectFromVacuum(run.Target.Table.State, run.Edit, stages: false);
+    }
+
+    public static async Task<bool> HasLostAsync(TableSnapshot table, CancellationToken cancellationToken)
+    {
+        foreach (var file in ExistIn(table) ? JsonSerializer.Deserialize<TableFile[]>(table.State.Setting(Setting)!)! : [])
+        {
+            if (await table.Store.FindAsync(table.KeyOf(file), cancellationToken) is null)
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Another engine's vacuum deletes a file that no version has once it is older than the table's retention.</summary>
     private static void ProtectFromVacuum(LogState state, TableEdit edit, bool stages)
     {

@@ -22,6 +22,8 @@ internal abstract class Publisher : IAsyncDisposable
     /// <summary>The number of results in the last published epoch, excluding retractions.</summary>
     public int Count { get; protected set; }
 
+    public abstract object Sink { get; }
+
     /// <summary>The sink's last epoch, from this stream or an earlier one with the same name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
@@ -46,6 +48,8 @@ internal abstract class Publisher : IAsyncDisposable
 internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
 {
     private readonly Codec<T> _rows = new CodecSet(forKeys: false).Get<T>();
+
+    public override object Sink => sink;
 
     public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -6,13 +7,16 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>The sinks of a stream as one driver uses them, with the policy for results that they refuse.</summary>
 internal sealed class StreamSinks(StreamCode code, IConnections connections) : IAsyncDisposable
 {
-    private readonly Dictionary<int, Publisher> _publishers = [];
+    private readonly ConcurrentDictionary<int, Publisher> _publishers = [];
 
     // Kafka would get an epoch again when a later sink makes the driver repeat it.
     private readonly Dictionary<int, long> _published = [];
 
     /// <summary>How many results each output has published.</summary>
     public long[] Counts { get; } = new long[code.Outputs.Count];
+
+    /// <summary>The sinks that are open. Any thread may ask.</summary>
+    public IEnumerable<object> Open => _publishers.Values.Select(publisher => publisher.Sink);
 
     /// <summary>The outputs of results, or those of dead letters.</summary>
     public IEnumerable<int> Outputs(bool ofLetters) =>
@@ -51,7 +55,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         catch
         {
             // Open a new sink for the next attempt, because this one's connection may be broken.
-            if (_publishers.Remove(output, out var broken))
+            if (_publishers.TryRemove(output, out var broken))
                 await broken.DisposeAsync().ConfigureAwait(false);
 
             throw;

@@ -31,7 +31,19 @@ internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<Data
     /// <inheritdoc cref="KeyedTableOutput{T}.DeletionVectors"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DeletionVectors { get; init; }
+
+    /// <summary>The schemas whose other tables are copied too, including those that are created later.</summary>
+    public string[] Schemas { get; init; } = [];
+
+    /// <summary>The copies that were removed, and that the schemas must not bring back.</summary>
+    public string[] Removed { get; init; } = [];
+
+    /// <summary>For each copy, the last request to fill it from a new snapshot.</summary>
+    public SnapshotRequest[] Requests { get; init; } = [];
 }
+
+/// <summary>Asks for a new snapshot of one copy. If <paramref name="SkipsRows"/>, rows that do not fit are then left out.</summary>
+internal sealed record SnapshotRequest(string Table, Guid Id, bool SkipsRows = false);
 
 /// <summary>A <see cref="TableOutput{T}"/> of any item type.</summary>
 internal interface ITableOutput

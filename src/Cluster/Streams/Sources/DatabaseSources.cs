@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
@@ -7,7 +6,7 @@ namespace Cluster.Streams;
 /// <summary>A row of one of a source's tables. The row of a <see cref="ChangeKind.Clear"/> has no values.</summary>
 /// <param name="Table">The table's number in its source.</param>
 /// <param name="Values">For SQL, <see cref="TextValues"/>, of which an old row has only the key. For C#, the serialized row.</param>
-/// <param name="Layout">In a row without values: the <see cref="TableLayout"/> of the following rows, as JSON.</param>
+/// <param name="Layout">In a row without values: what a plain copy needs to know of the following rows, as JSON.</param>
 internal sealed record DatabaseRow(int Table, byte[] Values, string? Layout = null);
 
 /// <summary>A column of a PostgreSQL table.</summary>
@@ -18,18 +17,16 @@ internal sealed record DatabaseRow(int Table, byte[] Values, string? Layout = nu
 internal sealed record DatabaseColumn(string Name, string Type, int Number, string? Default = null);
 
 /// <summary>The columns that are read from a table. The first <paramref name="Keys"/> of them are its primary key.</summary>
-internal sealed record TableLayout(DatabaseColumn[] Columns, int Keys)
-{
-    /// <summary>Whether the source announces each decimal that gains digits. Release 0.4.0 did not, and its copies then rounded.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool FollowsDigits { get; init; }
-}
+internal sealed record TableLayout(DatabaseColumn[] Columns, int Keys);
 
 /// <summary>A PostgreSQL table that a SQL stream follows.</summary>
 /// <param name="Name">Its name in SQL.</param>
 /// <param name="Types">The types that the user chose for some columns.</param>
-/// <param name="Layout">Null to read all columns, including those that are added later.</param>
-internal sealed record DatabaseTable(string Name, SqlField[] Types, TableLayout? Layout);
+/// <param name="Layout">Null for a plain copy, which reads all columns, including those that are added later.</param>
+internal sealed record DatabaseTable(string Name, SqlField[] Types, TableLayout? Layout)
+{
+    public string? ChosenFor(string column) => Array.Find(Types, chosen => chosen.Name == column)?.Type;
+}
 
 /// <summary>The changes of several tables through one replication slot, as text.</summary>
 internal sealed record PostgresTables(string Database, DatabaseTable[] Tables) : StreamSource<RowChange<DatabaseRow>>;

@@ -29,6 +29,24 @@ public abstract class DatabaseStreamTestBase : PostgresTestBase, IAsyncDisposabl
     protected async Task EqualsPostgresAsync(string query, string? ours = null) =>
         await Sql.BecomesAsync(ours ?? query, string.Join("; ", (await QueryAsync(query)).Order(StringComparer.Ordinal)));
 
+    /// <summary>Copies some tables, and waits for their snapshots.</summary>
+    protected async Task MirrorAsync(params string[] tables)
+    {
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR {string.Join(", ", tables.Select(one => $"follow_postgres('shop', '{one}')"))}");
+        foreach (var table in tables)
+            await FollowsAsync(table);
+    }
+
+    /// <summary>Waits until a copy has the columns and the rows of its source, and no warning.</summary>
+    protected async Task FollowsAsync(string copy, string? source = null)
+    {
+        var rows = await MigratingShop.ReadSourceAsync(As("postgres"), $"SELECT * FROM {source ?? copy}");
+        await ReadsAsync(copy, read => read == (rows, ""), $"{rows[..Math.Min(rows.Length, 300)]}");
+    }
+
+    protected Task WarnsAsync(string copy, string words) =>
+        ReadsAsync(copy, read => read.Warnings.Contains(words, StringComparison.Ordinal), $"a warning with '{words}'");
+
     protected Task<StreamStatus> StatusAsync(Func<StreamStatus, bool> isRight) =>
         Eventually.GivesAsync(() => Silos.Streams.Get(Name).GetStatusAsync(Token), isRight);
 
@@ -37,5 +55,19 @@ public abstract class DatabaseStreamTestBase : PostgresTestBase, IAsyncDisposabl
     {
         await StatusAsync(status => status.HeldAt?.Error.Contains(words, StringComparison.Ordinal) == true);
         await Sql.RunAsync($"ALTER STREAM {Name} SKIP");
+    }
+
+    private Task ReadsAsync(string copy, Func<(string Rows, string Warnings), bool> isRight, string expected)
+    {
+        var seen = "";
+        return Eventually.TrueAsync(IsThereAsync, () => $"{copy} gives {expected}, not {seen}");
+
+        async Task<bool> IsThereAsync()
+        {
+            await Task.Delay(seen is "" ? 0 : 200, Token);
+            var read = await MigratingShop.ReadCopyAsync(Sql, copy);
+            seen = $"{read.Rows[..Math.Min(read.Rows.Length, 300)]} ({read.Warnings})";
+            return isRight(read);
+        }
     }
 }

@@ -1,11 +1,8 @@
-using System.Text.Json;
-using Cluster.Data.Pipelines;
-using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
-using Cluster.TestKit;
-using Cluster.Tests.Streams.Inputs;
+using Cluster.Streams.Pipelines;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,16 +54,12 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         await ExecuteAsync("ALTER TABLE parts ADD token uuid DEFAULT gen_random_uuid()");
         await StatusAsync(status => status.HeldAt is not null);
         await ExecuteAsync("ALTER TABLE parts DROP color, DROP token, ALTER size TYPE numeric(3, 1) USING size / 2.0");
-        await SkipAsync("have changed");
+        await SkipAsync("parts");
         await Sql.BecomesAsync("FROM parts", "a,10,2.0; c,3,NULL; d,4,0.5");
-
-        await Sql.RunAsync("DROP TABLE parts");
-        await ExecuteAsync("DELETE FROM parts WHERE id = 3");
-        await Sql.ReportsAsync("would lack the earlier rows");
     }
 
     [LongFact]
-    public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit_OrReportsAGap()
+    public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit_OrStops()
     {
         const string Rows = "SELECT concat(id, ' ', price::numeric(38, 9), ' ', total, ' ', rate::numeric(38, 12)) FROM prices";
         await ExecuteAsync("""
@@ -109,29 +102,6 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
             "SELECT concat_ws('|', *COLUMNS(*)) FROM plots");
     }
 
-    [LongFact]
-    public async Task Source_AtAPositionWithoutDigits_AnnouncesItsColumns_AndHasNoGap()
-    {
-        await ExecuteAsync("CREATE TABLE costs (id int PRIMARY KEY, cost numeric(6, 2)); INSERT INTO costs VALUES (1, 1)");
-        var tables = new PostgresTables("shop", [new("costs", [], null)]);
-        await using var run = new ChangeReplay<DatabaseRow>(new PostgresTextSource(tables, Configuration, TimeProvider.System));
-        await run.CatchUpAsync();
-        var at = LogPosition.Parse(run.Reader!.Position);
-        await run.StopAsync();
-
-        // The position as 0.4.0 stored it.
-        run.Restore((at with { Mark = at.Mark! with { Decimals = null } }).Write());
-        await run.ReadSomeAsync();
-        await run.CatchUpAsync();
-        await run.StopAsync();
-        var slot = Assert.Single(await QueryAsync("SELECT slot_name FROM pg_replication_slots"));
-        await ExecuteAsync($"DROP PUBLICATION {slot}; SELECT pg_terminate_backend(active_pid, 60000) FROM pg_replication_slots");
-        await ExecuteAsync($"SELECT pg_drop_replication_slot('{slot}')");
-
-        Assert.Equal([ChangeKind.Clear, ChangeKind.Insert, ChangeKind.Insert], run.Changes.Select(change => change.Kind));
-        Assert.Contains("DECIMAL(6,2)", run.Changes[^1].After!.Layout, StringComparison.Ordinal);
-    }
-
     [LongTheory]
     [InlineData("DECIMAL(6,2)", false)]
     [InlineData("DECIMAL(12,2)", false)]
@@ -139,24 +109,20 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     public async Task Copy_OfAnEarlierRelease_GoesOn_UnlessItMayHaveRounded(string type, bool isRefused)
     {
         var services = Silos.Silos[0].Services;
-        var old = new TableLayout([new("cost", "DECIMAL(6,2)", 1)], 1);
-        var now = new TableLayout([new("cost", type, 1)], 1) { FollowsDigits = true };
-        await services.GetRequiredService<KeyedTables>().CreateAsync($"t{Name}", MirrorSink.SchemaOf(old, []), false, Token);
+        var old = new CopyHeading([new("cost", "DECIMAL(6,2)", 1)], 1);
+        var now = new CopyHeading([new("cost", type, 1)], 1) { FollowsDigits = true };
+        await services.GetRequiredService<KeyedTables>().CreateAsync($"t{Name}", CopyHeading.SchemaOf(old.Columns, []), false, Token);
         await using var sink =
             ActivatorUtilities.CreateInstance<MirrorSink>(services, new MirrorOutput([$"t{Name}"]), new StreamOutput(Name, 0));
         await sink.PublishAsync(1, [Heading(ChangeKind.Clear, old)], Token);
 
-        var error = await Record.ExceptionAsync(() => sink.PublishAsync(2, [Heading(ChangeKind.Insert, now)], Token).AsTask());
+        await sink.PublishAsync(2, [Heading(ChangeKind.Insert, now)], Token);
 
-        Assert.True(isRefused ? error?.Message.Contains("rounded", StringComparison.Ordinal) : error is null, $"{error}");
-        if (!isRefused)
-        {
-            await sink.PublishAsync(3, [Heading(ChangeKind.Insert, now with { Columns = [new("cost", "DECIMAL(38,9)", 1)] })], Token);
-            Assert.Equal("DECIMAL(38,9)", await Sql.TextAsync($"SELECT typeof(max(cost)) FROM t{Name}"));
-        }
+        Assert.Equal(isRefused, sink.Problems.Values.Any(problem => problem.Contains("rounded", StringComparison.Ordinal)));
+        await sink.PublishAsync(3, [Heading(ChangeKind.Insert, now with { Columns = [new("cost", "DECIMAL(38,9)", 1)] })], Token);
+        Assert.Equal(isRefused ? "DECIMAL(6,2)" : "DECIMAL(38,9)", await Sql.TextAsync($"SELECT typeof(max(cost)) FROM t{Name}"));
 
-        static RowChange<DatabaseRow> Heading(ChangeKind kind, TableLayout layout) =>
-            new(kind, null, new(0, [], JsonSerializer.Serialize(layout)));
+        static RowChange<DatabaseRow> Heading(ChangeKind kind, CopyHeading heading) => new(kind, null, new(0, [], heading.Write()));
     }
 
     [LongFact]
@@ -191,69 +157,80 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     }
 
     [LongFact]
-    public async Task Transaction_OverSeveralEpochs_AppearsWhole()
-    {
-        const string Rows = "SELECT concat(id, ' ', n, ' ', md5(note)) FROM debits UNION ALL SELECT concat(id) FROM credits";
-        await ExecuteAsync("""
-            CREATE TABLE debits (id int PRIMARY KEY, n numeric(5), note text); ALTER TABLE debits ALTER note SET STORAGE EXTERNAL;
-            CREATE TABLE credits (id int PRIMARY KEY); INSERT INTO debits VALUES (1, 1), (2, 2); INSERT INTO credits VALUES (1)
-            """);
-        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'debits'), follow_postgres('shop', 'credits')");
-        await EqualsPostgresAsync(Rows);
-        var before = await Sql.TextAsync(Rows);
-
-        // The bad row stops the stream in the middle.
-        await ExecuteAsync("""
-            TRUNCATE credits; INSERT INTO credits VALUES (7); UPDATE debits SET note = repeat('x', 9000) WHERE id = 1;
-            INSERT INTO debits VALUES (3, 'NaN'); DELETE FROM debits WHERE id = 3; UPDATE debits SET id = 4 WHERE id = 1
-            """);
-        var held = await StatusAsync(status => status is { HeldAt: not null, Progress: not null });
-        await StatusAsync(status => status.Epoch > held.Epoch);
-        Assert.Equal(before, await Sql.TextAsync(Rows));
-
-        await SkipAsync("NaN");
-        await EqualsPostgresAsync(Rows);
-    }
-
-    [LongFact]
-    public async Task Transaction_OverSeveralEpochs_OutlastsAnotherEnginesVacuum()
+    public async Task Transaction_OverSeveralEpochs_AppearsWhole_AndOutlastsAnotherEnginesVacuum()
     {
         await Python.SkipWithoutAsync("deltalake");
-        await ExecuteAsync("CREATE TABLE loans (id int PRIMARY KEY, n numeric(5)); INSERT INTO loans VALUES (1, 1)");
-        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'loans')");
-        await Sql.BecomesAsync("FROM loans", "1,1");
-        await ExecuteAsync("INSERT INTO loans VALUES (2, 2), (3, 'NaN'), (4, 4)");
-        var catalog = Silos.Silos[0].Services.GetRequiredService<TableCatalog>();
-        await Eventually.GivesAsync(() => catalog.ReadAsync("loans", null, Token), StagedFiles.ExistIn);
+        var (services, heading) = (Silos.Silos[0].Services, new CopyHeading([new("id", "INTEGER", 1)], 1).Write());
+        await using var sink =
+            ActivatorUtilities.CreateInstance<MirrorSink>(services, new MirrorOutput(["lent"]), new StreamOutput(Name, 0));
+        await sink.PublishAsync(1, [new(ChangeKind.Clear, null, new(0, [], heading)), Insert(1)], Token);
 
-        foreach (var file in Directory.GetFiles(FolderOf("loans"), "*.parquet"))
+        await sink.PublishAsync(2, [new(ChangeKind.Delete, Insert(1).After, null), Insert(2), Mark(MirrorEvents.Continues)], Token);
+        Assert.Equal("1", await Sql.TextAsync("FROM lent"));
+        foreach (var file in Directory.GetFiles(FolderOf("lent"), "*.parquet"))
             File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1));
 
         await Python.RunAsync(
             "import deltalake, os, sys; deltalake.DeltaTable(sys.argv[1]).vacuum(dry_run=False, full=True); "
             + "print(0, flush=True); os._exit(0)",
-            FolderOf("loans"));
-        await SkipAsync("NaN");
+            FolderOf("lent"));
+        await sink.PublishAsync(3, [Insert(3), Mark(MirrorEvents.Ends)], Token);
 
-        await Sql.BecomesAsync("FROM loans", "1,1; 2,2; 4,4");
-        Assert.Equal(TimeSpan.FromMinutes(10), Retention.OfFiles((await catalog.ReadAsync("loans", null, Token)).State));
+        Assert.Equal("2; 3", await Sql.TextAsync("FROM lent"));
+        var table = await services.GetRequiredService<TableCatalog>().ReadAsync("lent", null, Token);
+        Assert.Equal(TimeSpan.FromMinutes(10), Retention.OfFiles(table.State));
+
+        static RowChange<DatabaseRow> Insert(int id) => new(ChangeKind.Insert, null, new(0, TextValues.Prepend(id, [])));
+
+        static RowChange<DatabaseRow> Mark(int mark) => new(ChangeKind.Insert, null, new(mark, []));
+    }
+
+    [LongestFact]
+    public async Task LargeSnapshotAndTransaction_ThroughStops_AppearWhole_WhileOtherCopiesFollow()
+    {
+        const string Sum = "SELECT concat(count(*), ' ', sum(id), ' ', sum(n)) FROM large";
+        await ExecuteAsync("""
+            CREATE TABLE small (id int PRIMARY KEY); CREATE TABLE large (id int PRIMARY KEY, n int, filler text);
+            INSERT INTO large SELECT i, i % 100, md5(i::text) FROM generate_series(1, 3000000) i
+            """);
+        await MirrorAsync("small");
+        await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'large')");
+        for (var round = 1; round <= 2; round++)
+        {
+            var shown = (await StatusAsync(_ => true)).Progress;
+            await StatusAsync(status => status.Progress is null || (status.Progress != shown && status.Progress.Contains(" of about ")));
+            await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+            await ExecuteAsync($"""
+                DELETE FROM large WHERE id % 1000 = {round};
+                UPDATE large SET id = id + 4000000 * (id % 200000 / 100000 * 2 - 1), n = 0 WHERE id % 100000 = {round + 9};
+                ALTER TABLE large ADD extra{round} int DEFAULT 1; INSERT INTO small VALUES ({round})
+                """);
+            await Sql.RunAsync($"ALTER STREAM {Name} START");
+            await FollowsAsync("small");
+        }
+
+        await EqualsPostgresAsync(Sum);
+        var before = await Sql.TextAsync(Sum);
+        await ExecuteAsync("UPDATE large SET n = n + 1 WHERE id <= 600000");
+        var after = await Eventually.GivesAsync(() => Sql.TextAsync(Sum), sum => sum != before);
+        Assert.Equal([after], await QueryAsync(Sum));
     }
 
     [LongFact]
-    public async Task Snapshot_InterruptedInItsSecondTable_ContinuesWithTheChangesOfAll()
+    public async Task OddValues_AreLeftOutAfterASkip_OrSetAside_AndQueriesAreTold()
     {
-        string[] tables = ["early", "middle", "late"];
-        await EachAsync(table =>
-            $"CREATE TABLE {table} (id int PRIMARY KEY, n numeric(5)); INSERT INTO {table} SELECT i, i FROM generate_series(1, 9) i");
-        await ExecuteAsync("UPDATE middle SET n = 'NaN' WHERE id = 5");
-        await Sql.RunAsync(
-            $"CREATE STREAM {Name} MIRROR {string.Join(", ", tables.Select(table => $"follow_postgres('shop', '{table}')"))}");
-        await StatusAsync(status => status.Progress?.Contains("middle: 13 of", StringComparison.Ordinal) == true);
+        await ExecuteAsync("CREATE TABLE odds (id int PRIMARY KEY, n numeric(5)); INSERT INTO odds VALUES (1, 1), (2, 'NaN'), (3, 3)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'odds')");
+        await SkipAsync("NaN");
+        await Sql.BecomesAsync("FROM odds", "1,1; 3,3");
+        await WarnsAsync("odds", "lacks rows with values");
 
-        await EachAsync(table => $"DELETE FROM {table} WHERE id IN (3, 5); UPDATE {table} SET id = 20 - 3 * id WHERE id IN (2, 8)");
-        await EqualsPostgresAsync(string.Join(" UNION ALL ", tables.Select(table => $"SELECT concat('{table}', id, ' ', n) FROM {table}")));
-
-        Task EachAsync(Func<string, string> statement) => ExecuteAsync(string.Join(';', tables.Select(statement)));
+        await Sql.RunAsync($"DROP STREAM {Name}");
+        await Sql.RunAsync($"CREATE STREAM {Name} DEAD LETTERS INTO TABLE misfits MIRROR follow_postgres('shop', 'odds') AS evens");
+        await Sql.BecomesAsync("FROM evens", "1,1; 3,3");
+        await ExecuteAsync("INSERT INTO odds VALUES (4, 4), (5, 'NaN'), (6, 6); UPDATE odds SET n = 2 WHERE id = 2");
+        await Sql.BecomesAsync("FROM evens", "1,1; 2,2; 3,3; 4,4; 6,6");
+        await Sql.BecomesAsync("SELECT count(*) FROM misfits", "2");
     }
 
     private string FolderOf(string table) =>

@@ -32,10 +32,11 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     private readonly SemaphoreSlim _reading = new(1);
     private readonly LogicalReplicationConnection _connection = slot.NewReplication();
     private readonly CancellationTokenSource _closed = new();
-    private readonly Dictionary<uint, (uint[] Id, string[] Names, bool[] Wanted)> _relations = [];
+    private readonly Dictionary<uint, (uint[] Id, LoggedRelation Shape, bool[] Wanted)> _relations = [];
     private IAsyncEnumerator<PgOutputReplicationMessage>? _messages;
     private Task<bool>? _next;
     private (ulong Lsn, DateTime Time)? _transaction;
+    private uint _transactionId;
     private long _steps;
     private LoggedCommit? _replayed;
     private Task _watching = Task.CompletedTask;
@@ -166,14 +167,18 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
         {
             case BeginMessage begin:
                 (_transaction, _steps) = (((ulong)begin.TransactionFinalLsn, begin.TransactionCommitTimestamp), 0);
+                _transactionId = begin.TransactionXid;
                 return null;
             case CommitMessage commit:
                 (_transaction, Reached) = (null, (ulong)commit.TransactionEndLsn);
                 return null;
             case RelationMessage relation:
-                string[] names = [.. relation.Columns.Select(column => column.ColumnName)];
+                var shape = new LoggedRelation(
+                    [.. relation.Columns.Select(column => column.ColumnName)],
+                    [.. relation.Columns.Select(column => column.DataTypeId)],
+                    [.. relation.Columns.Index().Where(column => column.Item.Flags != 0).Select(column => column.Index)]);
                 _relations[relation.RelationId] =
-                    ([relation.RelationId], names, [.. names.Select(name => columns?.Contains(name) != false)]);
+                    ([relation.RelationId], shape, [.. shape.Names.Select(name => columns?.Contains(name) != false)]);
                 return null;
             case InsertMessage insert:
                 return Change(insert.Relation, null, await ReadRowAsync(insert.Relation, insert.NewRow), isWhole: true);
@@ -194,15 +199,12 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     }
 
     private LoggedChange Change(uint[] relations) =>
-        new(null, null, relations, _transaction!.Value.Lsn, _steps += 2, _transaction.Value.Time);
+        new(null, null, relations, _transaction!.Value.Lsn, _steps += 2, _transaction.Value.Time) { Transaction = _transactionId };
 
     private LoggedChange Change(RelationMessage relation, string?[]? before, string?[]? after, bool isWhole)
     {
-        var (id, names, _) = _relations[relation.RelationId];
-        var old = isWhole ? OldRow.Whole
-            : relation.ReplicaIdentity == RelationMessage.ReplicaIdentitySetting.Default ? OldRow.Key
-            : OldRow.Unknown;
-        return Change(id) with { Before = before, After = after, Names = names, OldRow = old };
+        var (id, shape, _) = _relations[relation.RelationId];
+        return Change(id) with { Before = before, After = after, Shape = shape, IsWhole = isWhole };
     }
 
     private async ValueTask<string?[]> ReadRowAsync(RelationMessage relation, ReplicationTuple values, string?[]? before = null)

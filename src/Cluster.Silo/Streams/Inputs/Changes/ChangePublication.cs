@@ -20,15 +20,22 @@ internal sealed class ChangePublication(string name)
 
     private const string FindHazards = $"""
         SELECT {Version}, pubgencols <> 's', EXISTS (SELECT FROM pg_publication_rel JOIN pg_attribute ON attrelid = prrelid
-          WHERE prpubid = p.oid AND attgenerated = 'v' AND NOT attisdropped)
+          WHERE prpubid = p.oid AND attgenerated = 'v' AND NOT attisdropped AND EXISTS (SELECT FROM pg_class c
+            WHERE relreplident = 'f' AND relkind = 'r' AND (c.oid = prrelid OR prrelid IN (SELECT pg_partition_ancestors(c.oid)))))
         FROM pg_publication p WHERE pubname = $1
+        """;
+
+    private const string FindMembers = $"""
+        SELECT concat(p.oid, '.', {Version}), prrelid, r.oid FROM pg_publication p
+        LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL
+        WHERE pubname = $1 AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
         """;
 
     /// <exception cref="ClusterException">The user may not create it.</exception>
     public async Task CreateAsync(NpgsqlConnection connection, string[] tables, CancellationToken cancellationToken)
     {
         var names = string.Join(", ", tables);
-        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {names}"
+        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name}" + (tables is [] ? "" : $" FOR TABLE {names}")
             + (ChecksGeneratedColumns(connection) ? $" WITH {PublishStored}" : "");
         try
         {
@@ -41,7 +48,33 @@ internal sealed class ChangePublication(string name)
         }
     }
 
-    /// <summary>Repairs a publication of an earlier release or server version, and drops one whose table has a virtual column.</summary>
+    /// <summary>Returns the version, or null if it does not publish every change, and for each table the ID of its membership.</summary>
+    public async Task<(string? Version, Dictionary<uint, uint> Members)> FindAsync(
+        NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        var rows = await connection.QueryAsync(FindMembers, [name], cancellationToken);
+        var members = rows.Where(row => row[1] is not null).ToDictionary(row => (uint)row[1]!, row => (uint)row[2]!);
+        return ((string?)rows.FirstOrDefault()?[0], members);
+    }
+
+    /// <summary>Runs <c>ADD</c> or <c>DROP</c> for a table. The wait for its lock is long enough to cancel an autovacuum.</summary>
+    /// <exception cref="ClusterException">The user may not do that.</exception>
+    public async Task AlterAsync(NpgsqlConnection connection, string verb, string table, CancellationToken cancellationToken)
+    {
+        var alter = $"ALTER PUBLICATION {name} {verb} TABLE {table}";
+        try
+        {
+            await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+            await connection.ExecuteAsync($"SET LOCAL lock_timeout = '1500ms'; {alter}", [], cancellationToken);
+            await transaction.CommitAsync(cancellationToken);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new ClusterException($"The database user may not publish {table}: {e.MessageText}. As a superuser, run: {alter}");
+        }
+    }
+
+    /// <summary>Repairs a publication of an earlier release or server version, and drops one that blocks a table's updates.</summary>
     public async Task KeepTableWritableAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         switch (ChecksGeneratedColumns(connection) ? await connection.QueryAsync(FindHazards, [name], cancellationToken) : [])

@@ -10,9 +10,12 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <summary>The replication slot and the publication of one source. Both have the same name.</summary>
 internal sealed class ChangeSlot(string connectionString, string name, TimeProvider time)
 {
+    public const string Restored = "The server's log differs from what the stream has read, as after a restore of the database.";
+
     /// <summary>Values travel as text, which must be exact whatever the server's defaults. A snapshot may take hours.</summary>
     private const string Settings = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c jit=off -c row_security=off "
-        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local -c bytea_output=hex";
+        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local -c bytea_output=hex "
+        + "-c standard_conforming_strings=on";
 
     /// <summary>A server refuses a connection with a setting that it does not know. These came with versions 14 and 17.</summary>
     private const string DisableTimeouts = "SELECT string_agg('-c ' || name || '=' || set_config(name, '0', false), ' ') FROM pg_settings "
@@ -62,7 +65,10 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 
         _timeoutSettings = await connection.FindAsync(DisableTimeouts, [], cancellationToken) as string;
         if (await connection.FindAsync("SHOW wal_level", [], cancellationToken) is not "logical")
-            throw new ClusterException("PostgreSQL does not log changed rows. Run ALTER SYSTEM SET wal_level = logical, and restart it.");
+        {
+            throw new ClusterException("PostgreSQL does not log changed rows. Run ALTER SYSTEM SET wal_level = logical, and restart it. "
+                + "On a managed server, turn on logical replication in its settings, such as rds.logical_replication.");
+        }
 
         try
         {
@@ -72,7 +78,8 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            throw new ClusterException($"The database user may not read changes. Run ALTER ROLE \"{connection.UserName}\" REPLICATION.");
+            throw new ClusterException("The database user may not read changes. On Amazon RDS, grant it the role rds_replication. "
+                + $"Elsewhere, run ALTER ROLE \"{connection.UserName}\" REPLICATION.");
         }
     }
 
@@ -84,6 +91,14 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             (ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string, askedAt);
     }
 
+    /// <summary>Returns why the slot cannot continue at an address, or null.</summary>
+    public string? FindGap(SlotState state, ulong lsn) => state switch
+    {
+        { Confirmed: null } => $"The replication slot {name} was dropped, invalidated or lost in a failover.",
+        _ when state.Confirmed > lsn => $"The replication slot {name} is ahead of the stream, as after a restore of the cluster.",
+        _ => state.End < lsn ? Restored : null,
+    };
+
     /// <summary>Creates the publication and the slot, unless valid ones exist. Waits for open write transactions.</summary>
     public async Task CreateAsync(NpgsqlConnection connection, string[] tables, CancellationToken cancellationToken)
     {
@@ -94,8 +109,12 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         if (state.Confirmed is null)
         {
             await DropSlotAsync(connection, cancellationToken);
-            await using var replication = NewReplication();
-            await CreateSlotAsync(replication, isTemporary: false, cancellationToken);
+
+            // From version 17 on, a standby can keep a copy of the slot, with which the stream continues after a failover.
+            var failover = connection.PostgreSqlVersion.Major >= 17 ? ", failover => true" : "";
+            await using var create = connection.Command($"SELECT pg_create_logical_replication_slot($1, 'pgoutput'{failover})", name);
+            create.CommandTimeout = 0;
+            await InFreeSlotAsync(create.ExecuteNonQueryAsync(cancellationToken));
         }
     }
 
@@ -104,7 +123,10 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
     {
         await EvictAsync(connection, Temporary, cancellationToken);
         await using var replication = NewReplication();
-        var made = await CreateSlotAsync(replication, isTemporary: true, cancellationToken);
+        await replication.Open(cancellationToken);
+        replication.CommandTimeout = Timeout.InfiniteTimeSpan;
+        var made = await InFreeSlotAsync(
+            replication.CreatePgOutputReplicationSlot(Temporary, true, LogicalSlotSnapshotInitMode.Export, false, cancellationToken));
         await connection.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", [], cancellationToken);
         await connection.ExecuteAsync($"SET TRANSACTION SNAPSHOT '{made.SnapshotName}'", [], cancellationToken);
         return (ulong)made.ConsistentPoint;
@@ -141,16 +163,11 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         await Publication.DropAsync(connection, cancellationToken);
     }
 
-    private async Task<Npgsql.Replication.PgOutput.PgOutputReplicationSlot> CreateSlotAsync(
-        LogicalReplicationConnection replication, bool isTemporary, CancellationToken cancellationToken)
+    private static async Task<T> InFreeSlotAsync<T>(Task<T> creation)
     {
         try
         {
-            await replication.Open(cancellationToken);
-            replication.CommandTimeout = Timeout.InfiniteTimeSpan;
-            return await replication.CreatePgOutputReplicationSlot(
-                isTemporary ? Temporary : name, isTemporary,
-                isTemporary ? LogicalSlotSnapshotInitMode.Export : LogicalSlotSnapshotInitMode.NoExport, false, cancellationToken);
+            return await creation;
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ConfigurationLimitExceeded)
         {

@@ -46,8 +46,7 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
         Gap ??= At.RejectedBy is { } form && form != _form ? Retyped : null;
     }
 
-    public void AddHeading(ChangeKind kind, int table) =>
-        _events.Add(new(kind, default, tables[table].HeadingOf(At.MarkOf(table)), At.Time));
+    public void Clear(int table) => _events.Add(new(ChangeKind.Clear, default, tables[table].Heading, At.Time));
 
     public ChangeBatch<T> TakeBatch(string? waiting)
     {
@@ -108,7 +107,7 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
             if (before.Exists || after.Exists)
                 _events.Add(new(kind, before.Row, after.Row, At.Time));
             else if (change.IsTruncation)
-                TablesOf(change).ForEach(truncated => AddHeading(ChangeKind.Clear, truncated));
+                TablesOf(change).ForEach(Clear);
         }
 
         (bool Exists, T? Row, string? Error) Find(string?[]? text) =>
@@ -126,7 +125,10 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
         {
             var rows = some.Select(change => change.Before).Concat(some.Select(change => change.After)).OfType<string?[]>().ToList();
             if (lastKey is not null && some.Key == At.Table)
-                rows = await tables[some.Key].UpToAsync(connection, rows, lastKey, cancellationToken);
+            {
+                var casts = Array.ConvertAll(tables[some.Key].Catalog.Keys, key => key.Cast);
+                rows = await TableScan.UpToAsync(connection, casts, rows, lastKey, cancellationToken);
+            }
 
             foreach (var (text, row) in rows.Zip(await tables[some.Key].ParseAsync(connection, rows, cancellationToken)))
                 parsed[text] = row;
@@ -157,7 +159,7 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
             Gap = "The log has changes of a table that is not a partition of this one.";
         else if (change.IsTruncation)
             Gap = TablesOf(change).TrueForAll(i => tables[i].Catalog.Leaves.IsSubsetOf(relations)) ? null : "A partition was truncated.";
-        else if (tables[number].Arrange(change, At.MarkOf(number)) is { } arranged)
+        else if (tables[number].Arrange(change) is { } arranged)
             return arranged with { Table = number };
         else if (tables[number].NeedsOldRows)
             Gap = "A change was logged without REPLICA IDENTITY FULL, or without a column that the stream reads.";

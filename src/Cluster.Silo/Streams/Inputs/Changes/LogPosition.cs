@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Pairs;
+using System.Text.Json.Serialization;
+using Cluster.Silo.Streams.Mirrors;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
@@ -53,6 +53,14 @@ internal sealed record LogPosition
     /// <summary>The marks of the tables after the first.</summary>
     public CatalogMark[] OtherMarks { get; init; } = [];
 
+    /// <summary>For plain copies, the state of each table. The snapshot and the marks above are then not used.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MirrorState? Mirror { get; init; }
+
+    [JsonIgnore]
+    public string? TransactionProgress =>
+        Steps == 0 ? null : FormattableString.Invariant($"Within a transaction, after {Steps / 2:N0} changes.");
+
     public static LogPosition Parse(string? text) => string.IsNullOrEmpty(text) ? new() : JsonSerializer.Deserialize<LogPosition>(text)!;
 
     public CatalogMark MarkOf(int table) => table == 0 ? Mark! : OtherMarks[table - 1];
@@ -72,17 +80,4 @@ internal readonly record struct LoggedCommit(ulong Lsn, DateTime? Time);
 /// <param name="Files">A hash of the file numbers, which change when the table is rewritten.</param>
 /// <param name="Partitions">Each partition, with the transaction that attached it.</param>
 /// <param name="Labels">A hash of each enum label and each composite type that the columns use.</param>
-internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels)
-{
-    /// <summary>The highest number that a column of the table has had.</summary>
-    public int LastColumn { get; init; }
-
-    /// <summary>If all columns are read, those that were added after the snapshot began, with their values in earlier rows.</summary>
-    public Dictionary<string, string?>? Added { get; init; }
-
-    /// <summary>
-    /// If all columns are read, the type of each that is read as a decimal. <see cref="Shape"/> lacks their digits, which PostgreSQL
-    /// raises without rewriting the table. Null in a mark of release 0.4.0.
-    /// </summary>
-    public Dictionary<string, string>? Decimals { get; init; }
-}
+internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels);

@@ -14,9 +14,13 @@ internal readonly record struct LoggedChange(
     string?[]? Before, string?[]? After, uint[]? Relations = null, ulong Lsn = 0, long Steps = 0, DateTime Time = default)
 {
     /// <summary>The columns that the relation had when the change was logged.</summary>
-    public string[] Names { get; init; } = [];
+    public LoggedRelation Shape { get; init; } = null!;
 
-    public OldRow OldRow { get; init; }
+    /// <summary>Whether the log has the whole old row, if there is one. Otherwise it has the columns of the replica identity.</summary>
+    public bool IsWhole { get; init; }
+
+    /// <summary>The ID of the transaction.</summary>
+    public uint Transaction { get; init; }
 
     /// <summary>The number of the feed's table, once it is known.</summary>
     public int Table { get; init; }
@@ -35,10 +39,12 @@ internal readonly record struct LoggedChange(
     }
 }
 
-/// <summary>What the log has of the row before a change.</summary>
-internal enum OldRow
+/// <summary>The columns of a relation, as the log announces them before its changes.</summary>
+/// <param name="Names">Their names.</param>
+/// <param name="Types">The IDs of their types.</param>
+/// <param name="Identity">The places of those in the replica identity.</param>
+internal sealed record LoggedRelation(string[] Names, uint[] Types, int[] Identity)
 {
-    Whole,
-    Key,
-    Unknown,
+    /// <summary>Whether the replica identity consists of the columns in these places.</summary>
+    public bool IsIdentity(int[] places) => places.Length > 0 && places.Order().SequenceEqual(Identity);
 }

@@ -3,6 +3,7 @@ using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -23,26 +24,26 @@ internal abstract class PostgresLogSource<T>(
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => new(["changes"]);
 
-    public string? ProgressAt(string? position) => !isAtomic ? null : LogPosition.Parse(position) switch
+    public virtual string? ProgressAt(string? position) => !isAtomic ? null : LogPosition.Parse(position) switch
     {
         { IsCopied: false, Copied: 0 } => "Beginning the snapshot.",
         { IsCopied: false } at => string.Create(
             CultureInfo.InvariantCulture,
             $"Reading the snapshot of {names[at.Table]}: {at.Copied:N0} of about {Math.Max(at.Copied, at.Expected):N0} rows in all."),
-        { Steps: > 0 } at => string.Create(CultureInfo.InvariantCulture, $"Within a transaction, after {at.Steps / 2:N0} changes."),
-        _ => null,
+        var at => at.TransactionProgress,
     };
 
     public ValueTask<IStreamReader<RowChange<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var slot = new ChangeSlot(_connection, ChangeSlot.NameOf(Plan, Plan.Of(PieceKind.Source).ElementAt(Number)), time);
-        var feed = Wrap(new PostgresFeed<T>(slot, new(NewTables(), LogPosition.Parse(position), isAtomic), time), position);
-        return new(new ChangeReader<T>(feed, $"the table{(names.Length > 1 ? "s" : "")} {string.Join(", ", names)}", position, time));
+        var title = names is [] ? $"the database {database}" : $"the table{(names.Length > 1 ? "s" : "")} {string.Join(", ", names)}";
+        return new(new ChangeReader<T>(NewFeed(slot, LogPosition.Parse(position), time), title, position, time));
     }
 
     protected abstract FollowedTable<T>[] NewTables();
 
-    protected virtual IChangeFeed<T> Wrap(IChangeFeed<T> feed, string? position) => feed;
+    protected virtual IChangeFeed<T> NewFeed(ChangeSlot slot, LogPosition start, TimeProvider clock) =>
+        new PostgresFeed<T>(slot, new(NewTables(), start, isAtomic), clock);
 }
 
 internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfiguration configuration, TimeProvider time)
@@ -54,10 +55,15 @@ internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfi
 internal sealed class PostgresTextSource(PostgresTables source, IConfiguration configuration, TimeProvider time)
     : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time)
 {
+    private bool IsMirror => source.Tables is [] or [{ Layout: null }, ..];
+
+    public override string? ProgressAt(string? position) =>
+        IsMirror ? MirrorStatus.ProgressAt(LogPosition.Parse(position), Plan) : base.ProgressAt(position);
+
     protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i))];
 
-    protected override IChangeFeed<DatabaseRow> Wrap(IChangeFeed<DatabaseRow> feed, string? position) =>
-        source.Tables[0].Layout is null ? new TransactionMarks(feed, position) : feed;
+    protected override IChangeFeed<DatabaseRow> NewFeed(ChangeSlot slot, LogPosition start, TimeProvider clock) =>
+        IsMirror ? new MirrorFeed(slot, new MirrorEvents(MirrorPlan.Find(Plan)!, start), clock) : base.NewFeed(slot, start, clock);
 }
 
 internal sealed class PostgresRecordSource<TRows>(PostgresTables<TRows> source, IConfiguration configuration, TimeProvider time)

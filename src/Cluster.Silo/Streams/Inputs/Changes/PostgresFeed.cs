@@ -15,7 +15,6 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// </summary>
 internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, TimeProvider time) : IChangeFeed<T>
 {
-    private const string Restored = "The server's log differs from what the stream has read, as after a restore of the database.";
     private const string EstimateRows = "SELECT coalesce(sum(greatest(reltuples, 0)), 0)::bigint FROM pg_class WHERE oid = ANY($1::oid[])";
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -76,9 +75,9 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             _slot = await slot.FindAsync(connection, Quoted, cancellationToken);
             var leaves = Catalogs.SelectMany(table => table.LeafIds).ToArray();
             var expected = (long)(await connection.FindAsync(EstimateRows, [leaves], cancellationToken))!;
-            At = At.With(Array.ConvertAll(events.Tables, table => table.MarkWith(_slot)));
+            At = At.With(Array.ConvertAll(events.Tables, table => table.Catalog.MarkWith(_slot)));
             for (var table = 0; table < events.Tables.Length && At.MustClear; table++)
-                events.AddHeading(ChangeKind.Clear, table);
+                events.Clear(table);
 
             At = At with { Lsn = point, Last = new(point, null), MustClear = false, Expected = expected };
             yield return events.TakeBatch(events.Behind);
@@ -92,9 +91,15 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
         if (!await CheckAsync(connection, cancellationToken))
             yield break;
 
-        foreach (var (number, table) in events.Tables.Index().Skip(At.Table))
+        foreach (var (number, table) in Catalogs.Index().Skip(At.Table))
         {
-            await foreach (var rows in table.CopyAsync(snapshot, number == At.Table ? At.Key : null, cancellationToken))
+            if (!await TableScan.TryLockAsync(snapshot, table, cancellationToken))
+            {
+                throw new ClusterException(
+                    $"{table.Table.Quoted} was truncated or rewritten as its snapshot began. The stream tries again.");
+            }
+
+            await foreach (var rows in TableScan.ReadAsync(snapshot, table, number == At.Table ? At.Key : null, cancellationToken))
             {
                 // An atomic snapshot counts only after the check that follows it.
                 var isDue = !events.IsAtomic || time.GetElapsedTime(_slot.AskedAt) > CheckInterval;
@@ -116,9 +121,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
         NpgsqlConnection connection, ulong until, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await slot.EvictAsync(connection, cancellationToken);
-        var columns = Array.Exists(events.Tables, table => table.ReadsAll)
-            ? null
-            : Catalogs.SelectMany(table => table.Columns).Select(read => read.Column.Name).ToHashSet();
+        var columns = Catalogs.SelectMany(table => table.Columns).Select(read => read.Column.Name).ToHashSet();
         await using var log = new ChangeLog(slot, columns, At, events.IsAtomic, time);
 
         // The source has caught up when it has read what the log held at the start, and later what it held a second or two ago.
@@ -138,7 +141,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
 
             if (log.HasDiverged(_slot.Confirmed!.Value))
             {
-                Gap = Restored;
+                Gap = ChangeSlot.Restored;
                 yield break;
             }
 
@@ -188,51 +191,24 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
         if (Gap is null && At.Mark is not null)
         {
             At = At with { WasUnlogged = At.WasUnlogged || unlogged is not null };
-            Gap = _slot.Confirmed is null ? $"The replication slot {slot.Name} was dropped, invalidated or lost in a failover."
-                : _slot.Confirmed > At.Lsn ? $"The replication slot {slot.Name} is ahead of the stream, as after a restore of the cluster."
-                : _slot.End < At.Lsn ? Restored
-                : At.WasUnlogged ? "A partition was unlogged."
-                : await FollowCatalogsAsync(connection, cancellationToken);
+            Gap = slot.FindGap(_slot, At.Lsn)
+                ?? (At.WasUnlogged ? "A partition was unlogged." : await FollowCatalogsAsync(connection, cancellationToken));
         }
 
         return Gap is null;
     }
 
-    /// <summary>Brings the position's marks up to date and announces added and widened columns, or returns the reason for a gap.</summary>
+    /// <summary>Brings the position's marks up to date, or returns the reason for a gap.</summary>
     private async Task<string?> FollowCatalogsAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var (marks, widened) = (new List<CatalogMark>(), new List<int>());
+        var marks = Array.ConvertAll(Catalogs, table => table.MarkWith(_slot));
         foreach (var (number, table) in Catalogs.Index())
         {
-            var before = At.MarkOf(number);
-            var known = events.Tables[number].ReadsAll ? table.UpTo(before.LastColumn) : table;
-            if (await table.FindGapAsync(connection, before, known.MarkWith(_slot), cancellationToken) is { } gap)
-                return gap;
-
-            var now = events.Tables[number].MarkWith(_slot) with { Added = before.Added };
-            var retyped = (now.Decimals ?? []).Where(column => column.Value != before.Decimals?.GetValueOrDefault(column.Key)).ToList();
-            foreach (var (column, type) in retyped)
-            {
-                if (before.Decimals?.GetValueOrDefault(column) is { } old && !TextTable.Holds(type, old))
-                    return $"The column {column} of {table.Table.Quoted} is now read as {type}, which cannot hold every value of {old}.";
-            }
-
-            if (known.Columns.Length < table.Columns.Length)
-            {
-                if (await table.FindAddedAsync(connection, before, now, cancellationToken) is not { } added)
-                    return "A column was added, and its values in the earlier rows are not in the log.";
-
-                now = now with { Added = added };
-            }
-
-            if (known.Columns.Length < table.Columns.Length || retyped.Count > 0)
-                widened.Add(number);
-
-            marks.Add(now);
+            if (await table.FindGapAsync(connection, At.MarkOf(number), marks[number], cancellationToken) is { } gap)
+                return marks.Length == 1 ? gap : $"{table.Table.Quoted}: {gap}";
         }
 
-        At = At.With([.. marks]);
-        widened.ForEach(table => events.AddHeading(ChangeKind.Insert, table));
+        At = At.With(marks);
         return null;
     }
 }

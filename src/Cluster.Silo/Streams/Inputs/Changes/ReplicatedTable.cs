@@ -9,15 +9,19 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 
 /// <summary>The catalog metadata of a table whose changes are read. Loading it takes no lock on the table.</summary>
 /// <param name="Table">The table.</param>
-/// <param name="Columns">The primary key's columns in its order, and then the other columns of the row type.</param>
+/// <param name="Columns">The key's columns in its order, and then the other columns of the row type.</param>
 /// <param name="Relations">The table itself, and then its partitions.</param>
 /// <param name="Unlogged">A message about an unlogged relation, or null.</param>
 internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations, string? Unlogged)
 {
-    /// <summary>Types with a number below 16384 are built in, and never change.</summary>
+    /// <summary>
+    /// The key is the index of the replica identity, or else the primary key. Types with a number below 16384 are built in, and never
+    /// change.
+    /// </summary>
     private const string FindColumns = $"""
-        SELECT attname, concat_ws('.', attnum, atttypid), a.xmin, attgenerated::text,
-          (SELECT array_position(conkey, attnum) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p') AS key,
+        SELECT attname, atttypid, a.xmin, attgenerated::text,
+          (SELECT array_position((indkey::int2[])[:indnkeyatts - 1], attnum) FROM pg_index JOIN pg_class c ON c.oid = indrelid
+           WHERE indrelid = attrelid AND (indisprimary OR (indisreplident AND relkind = 'r')) ORDER BY indisreplident DESC LIMIT 1) AS key,
           coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation, ''),
           ARRAY(WITH RECURSIVE used (id) AS (SELECT a.atttypid WHERE a.atttypid >= 16384 UNION {PostgresType.Parts})
             SELECT hashtext(oid || ' ' || enumlabel) FROM pg_enum WHERE enumtypid = ANY (ARRAY(TABLE used))
@@ -33,9 +37,10 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
     /// created as a partition.
     /// </summary>
     private const string FindRelations = """
-        WITH RECURSIVE tree (id, link, depth) AS (
-          SELECT $1::regclass::oid, '', 0
-          UNION ALL SELECT inhrelid, inhrelid || '.' || i.xmin, depth + 1 FROM tree JOIN pg_inherits i ON inhparent = id)
+        WITH RECURSIVE tree (id, link, depth, parent) AS (
+          SELECT $1::regclass::oid, '', 0, 0::oid
+          UNION ALL SELECT inhrelid, inhrelid || '.' || i.xmin, depth + 1, id FROM tree JOIN pg_inherits i ON inhparent = id
+          WHERE to_jsonb(i) ->> 'inhdetachpending' IS DISTINCT FROM 'true')
         SELECT id, link, relfilenode, relkind = 'r',
           NOT EXISTS (SELECT FROM pg_attribute s JOIN pg_attribute u USING (attrelid)
             WHERE attrelid = id AND s.attnum = -1 AND u.attnum > 0 AND u.attinhcount > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin),
@@ -46,36 +51,38 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
           END, id::regclass),
           CASE WHEN relpersistence <> 'p' THEN format('%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.', id::regclass) END,
           CASE WHEN relkind = 'r' AND relreplident <> 'f' THEN format('ALTER TABLE %s REPLICA IDENTITY FULL', id::regclass) END,
-            format(CASE
-                WHEN EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisprimary AND NOT indimmediate)
-                    THEN 'The primary key of %s is deferrable, so it does not identify a changed row. Recreate it without DEFERRABLE.'
-                WHEN relkind = 'r' AND relreplident NOT IN ('d', 'f')
-                    THEN 'Its primary key is not logged. Run ALTER TABLE %s REPLICA IDENTITY DEFAULT.'
-            END, id::regclass),
-            relnatts::int
+          format(CASE
+            WHEN EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisprimary AND NOT indimmediate)
+              THEN 'The primary key of %s is deferrable, so it does not identify a changed row. Recreate it without DEFERRABLE.'
+            WHEN relkind = 'r' AND relreplident NOT IN ('d', 'f') AND EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisprimary)
+              AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisreplident AND (depth = 0 OR indisprimary))
+              THEN 'Its primary key is not logged. Run ALTER TABLE %s REPLICA IDENTITY DEFAULT.'
+          END, id::regclass),
+          relnatts::int, parent, pg_get_expr(relpartbound, 0),
+          (SELECT attname FROM pg_partitioned_table JOIN pg_attribute ON attrelid = partrelid AND attnum = partattrs[0]
+           WHERE partrelid = parent AND partnatts = 1)
         FROM tree JOIN pg_class ON oid = id ORDER BY depth, id
         """;
 
     /// <summary>A publication of the partition itself may leave out columns. With a full identity, updates would then fail.</summary>
     private const string FindOwnPublication = "SELECT 1 FROM pg_publication_rel WHERE prrelid = $1::oid";
 
-    /// <summary>A column that is added with a constant default has that value in the catalog, and not in the earlier rows.</summary>
-    private const string FindMissing =
-        "SELECT DISTINCT array_to_string(attmissingval, '') FROM pg_attribute WHERE attrelid = ANY($1::oid[]) AND attname = $2";
-
     /// <summary>The <see cref="Leaves"/> as a parameter of a query.</summary>
     public long[] LeafIds => [.. Leaves.Select(id => (long)id)];
 
     public ReplicatedColumn[] Keys { get; } = Array.FindAll(Columns, read => read.IsKey);
 
-    /// <inheritdoc cref="CatalogMark.LastColumn"/>
+    /// <summary>The highest number that a column of the table has had.</summary>
     public int LastColumn { get; init; }
+
+    /// <summary>The numbers of the generated columns, by their names.</summary>
+    public Dictionary<string, int> Generated { get; init; } = [];
 
     public HashSet<uint> Leaves { get; } = [.. Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id)];
 
     /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
     public static async Task<ReplicatedTable> FindAsync(
-        NpgsqlConnection connection, string name, string[]? names, bool needsOldRows, CancellationToken cancellationToken)
+        NpgsqlConnection connection, string name, string[]? names, RowIdentity identity, CancellationToken cancellationToken)
     {
         // An ALTER TABLE that commits between two queries would otherwise look like two harmless changes.
         await using var moment = await connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);
@@ -87,34 +94,32 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         var all = await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken);
         var columns = all.FindAll(row => row[4] is not null || (wanted?.Contains($"{row[0]}") ?? row[3] is ""));
 
-        // ORDER BY always finds a type's operators, but a comparison would silently treat a citext key as text.
-        var hidden = columns.Where(row => row[4] is not null && row[7] is false).Select(row => table.Column($"{row[0]}").Type)
-            .FirstOrDefault(type => type.Contains('.', StringComparison.Ordinal));
-        var problem = relations.Select(row => row[5] ?? (needsOldRows ? null : row[8])).OfType<string>().FirstOrDefault()
-            ?? (columns.TrueForAll(row => row[4] is null) ? "It has no primary key. Add one."
-            : all.Find(row => row[3] is "v") is { } computed
-                ? $"With the virtual column {computed[0]}, PostgreSQL would reject each UPDATE and DELETE. Recreate the column as STORED."
-            : columns.Find(row => row[3] is "s") is { } made ? $"The generated column {made[0]} is not logged. Compute it in the stream."
-            : columns.Exists(row => row[8] is false) ? $"Run GRANT SELECT ON {table.Quoted} TO \"{connection.UserName}\"."
-            : hidden is not null ? $"Add the schema of the key's type {hidden} to Search Path in the connection string."
-            : null);
-        return problem is not null
-            ? throw new ClusterException($"The changes of {table.Quoted} cannot be read. {problem}")
-            : new(
-                table,
-                [
-                    .. columns.Select(row => new ReplicatedColumn(
-                        table.Column($"{row[0]}"), $"{row[1]}", (uint)row[2]!, row[4] is not null, $"{row[5]}",
-                        (int[])row[6]!, row[7] is true, (int)row[9]!)),
-                ],
-                [
-                    .. relations.Select(row => new ReplicatedRelation(
-                        (uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true, row[7] as string)),
-                ],
-                relations.Select(row => row[6]).OfType<string>().FirstOrDefault())
-            {
-                LastColumn = (int)relations[0][9]!,
-            };
+        var found = new ReplicatedTable(
+            table,
+            [
+                .. columns.Select(row => new ReplicatedColumn(
+                    table.Column($"{row[0]}"), (uint)row[1]!, (uint)row[2]!, row[4] is not null, $"{row[5]}",
+                    (int[])row[6]!, row[7] is true, (int)row[9]!)),
+            ],
+            [
+                .. relations.Select(row =>
+                    new ReplicatedRelation((uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true, row[7] as string)
+                    {
+                        Parent = (uint)row[10]!,
+                        Bound = row[11] as string,
+                        BoundColumn = row[12] as string,
+                    }),
+            ],
+            relations.Select(row => row[6]).OfType<string>().FirstOrDefault())
+        {
+            LastColumn = (int)relations[0][9]!,
+            Generated = all.Where(row => row[3] is "s" or "v").ToDictionary(row => $"{row[0]}", row => (int)row[9]!),
+        };
+        var problem = relations.Select(row => row[5] ?? (identity == RowIdentity.KeyAndOldRow ? null : row[8])).OfType<string>()
+            .FirstOrDefault();
+        problem ??= found.FindIdentityProblem(identity, all.Find(row => row[3] is "v")?[0] as string)
+            ?? found.FindColumnProblem(connection, isGranted: columns.TrueForAll(row => row[8] is true));
+        return problem is null ? found : throw new ClusterException($"The changes of {table.Quoted} cannot be read. {problem}");
     }
 
     public static void ThrowIfOverlapping(IEnumerable<ReplicatedTable> tables)
@@ -125,25 +130,6 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             throw new ClusterException(
                 $"The stream also reads the rows of {twice.Table.Quoted} under another name. Use one name for them.");
         }
-    }
-
-    public ReplicatedTable UpTo(int lastColumn) => this with { Columns = Array.FindAll(Columns, read => read.Number <= lastColumn) };
-
-    /// <summary>Extends <see cref="CatalogMark.Added"/>. Returns null if the earlier rows may not all have the same value.</summary>
-    public async Task<Dictionary<string, string?>?> FindAddedAsync(
-        NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
-    {
-        var (values, added) = (before.Added?.ToDictionary() ?? [], Array.FindAll(Columns, read => read.Number > before.LastColumn));
-        foreach (var name in added.Select(read => read.Column.Name))
-        {
-            if (await connection.QueryAsync(FindMissing, [LeafIds, name], cancellationToken) is not [var only])
-                return null;
-
-            values[name] = (string?)only[0];
-        }
-
-        // A column that came and went meanwhile may have had the same name.
-        return before.Files == now.Files && added[^1].Number - before.LastColumn == added.Length && !added[0].IsKey ? values : null;
     }
 
     /// <summary>
@@ -176,27 +162,31 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
     }
 
     public CatalogMark MarkWith(SlotState slot) => new(
-        Hash(Columns.Select(read => $"{Relations[0].Id} {read.Id} {read.Column.Quoted} {read.Column.Type} {read.IsKey} {read.Collation}")),
+        Hash(Columns.Select(read =>
+            $"{Relations[0].Id} {read.Number}.{read.TypeId} {read.Column.Quoted} {read.Column.Type} {read.IsKey} {read.Collation}")),
         slot.Publication,
         Hash(Columns.Select(read => read.Writer)),
         Hash(Relations.Select(relation => relation.File)),
         [.. Relations.Skip(1).Select(relation => relation.Link)],
-        [.. Columns.SelectMany(read => read.Labels)])
+        [.. Columns.SelectMany(read => read.Labels)]);
+
+    /// <summary>Whether a partition that is not among some links may have rows that the log lacks.</summary>
+    public async Task<bool> HasGainedRowsAsync(NpgsqlConnection connection, IEnumerable<string> links, CancellationToken cancellationToken)
     {
-        LastColumn = LastColumn,
-    };
+        var added = Relations.Skip(1).ExceptBy(links, relation => relation.Link).ToList();
+
+        // A new partition that no longer has its first file may have been loaded while it was unlogged.
+        var isSuspect = added.Exists(relation => relation.WasAttached || (relation.IsLeaf && relation.File != relation.Id));
+        return isSuspect && await connection.FindAsync(
+            "SELECT bool_or(pg_relation_size(id::oid) > 0) FROM unnest($1) id",
+            [added.ConvertAll(relation => (long)relation.Id)], cancellationToken) is true;
+    }
 
     /// <summary>Returns why rows may have changed between two marks without being logged, or null.</summary>
     public async Task<string?> FindGapAsync(
         NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
     {
-        var added = Relations.Skip(1).ExceptBy(before.Partitions, relation => relation.Link).ToList();
-
-        // A new partition that no longer has its first file may have been loaded while it was unlogged.
-        var isSuspect = added.Exists(relation => relation.WasAttached || (relation.IsLeaf && relation.File != relation.Id));
-        var hasGainedRows = isSuspect && await connection.FindAsync(
-            "SELECT bool_or(pg_relation_size(id::oid) > 0) FROM unnest($1) id",
-            [added.ConvertAll(relation => (long)relation.Id)], cancellationToken) is true;
+        var hasGainedRows = await HasGainedRowsAsync(connection, before.Partitions, cancellationToken);
         return before.Shape != now.Shape ? "The table was replaced, or its key or the columns that the stream reads have changed."
             : before.Publication != now.Publication
                 ? "The stream's publication was altered or dropped, or reset by a restore of the database."
@@ -209,14 +199,69 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 
     public static string Hash<T>(IEnumerable<T> parts) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 8);
+
+    /// <summary>Checks that the log identifies each changed row, and that PostgreSQL allows updates of the published table.</summary>
+    private string? FindIdentityProblem(RowIdentity identity, string? virtualColumn)
+    {
+        var logsOldRows = Array.Exists(Relations, relation => relation is { IsLeaf: true, SetIdentity: null });
+        if (virtualColumn is not null && (logsOldRows || identity == RowIdentity.KeyAndOldRow))
+        {
+            return $"With the virtual column {virtualColumn} and REPLICA IDENTITY FULL, PostgreSQL would reject each UPDATE and DELETE. "
+                + "Recreate the column as STORED.";
+        }
+
+        // A new partition does not inherit the identity, so its updates would fail.
+        var mayLackKey = identity == RowIdentity.KeyOrOldRow && Relations[0].IsLeaf && virtualColumn is null;
+        if (Keys.Length > 0 || (mayLackKey && logsOldRows))
+            return null;
+
+        return mayLackKey
+            ? $"It has no primary key, so PostgreSQL would reject each UPDATE and DELETE. Add one, or run {Relations[0].SetIdentity}."
+            : "It has no primary key. Add one.";
+    }
+
+    private string? FindColumnProblem(NpgsqlConnection connection, bool isGranted)
+    {
+        if (Array.Find(Columns, read => Generated.ContainsKey(read.Column.Name)) is { } made)
+            return $"The generated column {made.Column.Name} is not logged. Compute it in the stream.";
+
+        if (!isGranted)
+            return $"Run GRANT SELECT ON {Table.Quoted} TO \"{connection.UserName}\".";
+
+        // ORDER BY always finds a type's operators, but a comparison would silently treat a citext key as text.
+        return Array.Find(Keys, key => !key.IsEnum && key.Column.Type.Contains('.', StringComparison.Ordinal)) is { } hidden
+            ? $"Add the schema of the key's type {hidden.Column.Type} to Search Path in the connection string."
+            : null;
+    }
+}
+
+/// <summary>What a reader needs to know of the row that a change replaces.</summary>
+internal enum RowIdentity
+{
+    Key,
+    KeyAndOldRow,
+    KeyOrOldRow,
 }
 
 /// <summary>A column that is read. <c>Writer</c> is the transaction that last altered it, and <c>Collation</c> a clause of SQL.</summary>
 internal sealed record ReplicatedColumn(
-    PostgresColumn Column, string Id, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum, int Number);
+    PostgresColumn Column, uint TypeId, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum, int Number)
+{
+    /// <summary>Follows a text in SQL to make it compare as the column does.</summary>
+    public string Cast => $"::{Column.Type}{Collation}";
+}
 
 /// <summary>
 /// A table or a partition. A leaf stores rows. <c>Link</c> changes when a partition is attached again. <c>SetIdentity</c> is the statement
 /// that makes it log old rows, or null if it needs none.
 /// </summary>
-internal sealed record ReplicatedRelation(uint Id, string Link, uint File, bool IsLeaf, bool WasAttached, string? SetIdentity);
+internal sealed record ReplicatedRelation(uint Id, string Link, uint File, bool IsLeaf, bool WasAttached, string? SetIdentity)
+{
+    public uint Parent { get; init; }
+
+    /// <summary>For a partition, its clause <c>FOR VALUES</c> or <c>DEFAULT</c>.</summary>
+    public string? Bound { get; init; }
+
+    /// <summary>The column by which the parent is partitioned, or null if there are several.</summary>
+    public string? BoundColumn { get; init; }
+}

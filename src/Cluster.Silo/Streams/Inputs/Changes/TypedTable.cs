@@ -10,7 +10,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <summary>A table whose rows the server parses into records.</summary>
 /// <param name="name">The table's name.</param>
 /// <param name="convert">Makes an event's row of a record.</param>
-/// <param name="heading">See <see cref="HeadingOf"/>.</param>
+/// <param name="heading">See <see cref="Heading"/>.</param>
 internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> convert, T? heading)
     : FollowedTable<T>(name, [.. RecordShape.Of(typeof(TRecord)).Members.Select(member => member.Name)], needsOldRows: true)
 {
@@ -23,7 +23,7 @@ internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> conve
         .SelectMany(reader =>
             reader.IsBasic ? NamesOf(reader.Target) : ["nested", .. NestedNamesOf(reader.Target, []), .. reader.JsonFields]));
 
-    public override T? HeadingOf(CatalogMark mark) => heading;
+    public override T? Heading => heading;
 
     public override async Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         _maker = new(_shape, Catalog.Table, await PostgresType.FindAsync(connection, Catalog.Table, cancellationToken));
@@ -32,9 +32,9 @@ internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> conve
         NpgsqlConnection connection, List<string?[]> rows, CancellationToken cancellationToken)
     {
         var (parsed, columns) = (new (T?, string?)[rows.Count], Catalog.Columns);
-        var typed = List(columns, (read, i) => $"u.c{i}::{(read.IsEnum ? "text" : read.Column.Type)} AS {read.Column.Quoted}");
+        var typed = TableScan.List(columns, (read, i) => $"u.c{i}::{(read.IsEnum ? "text" : read.Column.Type)} AS {read.Column.Quoted}");
         await using var select = connection.Command(
-            $"SELECT {_maker.Selected}, u.n::int FROM {Unnest(columns)}, LATERAL (SELECT {typed}) t",
+            $"SELECT {_maker.Selected}, u.n::int FROM {TableScan.Unnest(columns)}, LATERAL (SELECT {typed}) t",
             [.. columns.Select((_, i) => rows.ConvertAll(row => row[i]))]);
         await using var reader = await select.ExecuteReaderAsync(cancellationToken);
         for (List<TRecord> made = []; await reader.ReadAsync(cancellationToken); made.Clear())

@@ -5,30 +5,64 @@ using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
+using Npgsql;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
 
 /// <summary>Finds the columns of a PostgreSQL table when its stream is created, and checks that its changes can be read.</summary>
 internal sealed class DatabaseColumns(SourceColumns columns, IConfiguration configuration, TimeProvider time)
 {
+    public static SqlField[] FieldsOf(DatabaseColumn[] columns) =>
+        [.. columns.OrderBy(column => column.Number).Select(column => new SqlField(column.Name, column.Type))];
+
+    /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
+    public static async Task<ReplicatedTable> FindTableAsync(
+        NpgsqlConnection connection, string name, RowIdentity identity, CancellationToken stop)
+    {
+        var table = await ReplicatedTable.FindAsync(connection, name, null, identity, stop);
+        return table.Unlogged is null ? table : throw new ClusterException(table.Unlogged);
+    }
+
+    /// <exception cref="ClusterException">The server or the user cannot replicate.</exception>
+    public async Task<NpgsqlConnection> OpenAsync(string database, CancellationToken stop)
+    {
+        var server = new ChangeSlot(PostgresTable.ConnectionString(configuration, database), "", time);
+        var connection = server.NewConnection();
+        try
+        {
+            await connection.OpenAsync(stop);
+            await server.CheckServerAsync(connection, stop);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
     /// <exception cref="ClusterException">The server, the user or the table does not allow it.</exception>
     public async Task<FollowedSource> FindAsync(int number, SqlSource source, List<string> warnings, CancellationToken stop)
     {
-        var server = new ChangeSlot(PostgresTable.ConnectionString(configuration, source.Server!), "", time);
-        await using var connection = server.NewConnection();
-        await connection.OpenAsync(stop);
-        await server.CheckServerAsync(connection, stop);
-        var found = await ReplicatedTable.FindAsync(connection, source.Name, null, needsOldRows: false, stop);
-        if (found.Unlogged is { } unlogged)
-            throw new ClusterException(unlogged);
+        await using var connection = await OpenAsync(source.Server!, stop);
+        return await DescribeAsync(number, source, await FindTableAsync(connection, source.Name, RowIdentity.Key, stop), warnings, stop);
+    }
 
-        var types = (await columns.NormalizeAsync(source.Columns, stop))
-            .Select(type => type with { Name = found.Table.Column(type.Name).Name });
-        var table = new DatabaseTable(found.Table.Quoted, [.. types], null);
-        var layout = new TextTable(table, 0).LayoutOf(found, null);
-        warnings.AddRange(found.Table.Columns.Except(found.Columns.Select(read => read.Column)).Select(
-            column => $"The stream leaves out the generated column {column.Name} of {table.Name}, which PostgreSQL does not log."));
-        SqlField[] fields = [.. layout.Columns.OrderBy(column => column.Number).Select(column => new SqlField(column.Name, column.Type))];
+    /// <summary>Returns a table with the types that the user chose.</summary>
+    public async Task<DatabaseTable> WithTypesAsync(PostgresTable table, SqlSource source, CancellationToken stop)
+    {
+        var types = await columns.NormalizeAsync(source.Columns, stop);
+        return new(table.Quoted, [.. types.Select(type => type with { Name = table.Column(type.Name).Name })], null);
+    }
+
+    public async Task<FollowedSource> DescribeAsync(
+        int number, SqlSource source, ReplicatedTable found, List<string> warnings, CancellationToken stop)
+    {
+        var table = await WithTypesAsync(found.Table, source, stop);
+        var layout = TextTable.LayoutOf(found, table);
+        warnings.AddRange(found.Generated.Keys.Select(
+            column => $"The stream leaves out the generated column {column} of {table.Name}, which PostgreSQL does not log."));
+        var fields = FieldsOf(layout.Columns);
         StreamPlanner.CheckUnique(fields.Select(column => column.Name), "source", "Rename one in PostgreSQL.");
         return new(number, source with { Name = table.Name, Columns = fields }, table with { Layout = layout })
         {

@@ -1,60 +1,153 @@
-using Cluster.Data.Pipelines;
 using Cluster.Shared;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Silo.Streams.Sql.Sinks;
+using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
+using Npgsql;
 
 namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>The tables that a statement gives to a mirror.</summary>
+internal sealed class CheckedCopies
+{
+    public List<(string Name, DatabaseTable Table)> Listed { get; } = [];
+
+    public List<string> Schemas { get; } = [];
+
+    /// <summary>The copies that can be filled now, including those of the schemas.</summary>
+    public List<(SqlSink Copy, DatabaseColumn[] Columns)> Fit { get; } = [];
+
+    /// <summary>Why each other table is left out.</summary>
+    public List<string> Problems { get; } = [];
+}
 
 /// <summary>
 /// Checks a stream that only copies PostgreSQL tables. Its changes go straight to the sink, so it has no state and no view.
 /// </summary>
-internal sealed class MirrorPreparation(SinkCheck sinks, KeyedTables tables, TableCatalog catalog)
+internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sinks, KeyedTables tables, TableCatalog catalog)
 {
-    /// <summary>The tables of MIRROR, or the table of a query that selects a whole source by its primary key. Otherwise none.</summary>
-    public static SqlSink[] CopiesOf(CreateStream create, List<FollowedSource> sources) =>
+    private const string OneDatabase = "MIRROR copies different tables of one database. Create a stream for each database.";
+
+    /// <summary>Whether a query selects a whole source into a table with its primary key.</summary>
+    public static bool IsCopy(CreateStream create, List<FollowedSource> sources) =>
         create is { Sink.Kind: SqlSinkKind.KeyedTable, Keep: null } && sources is [{ Table.Layout: var (columns, keys) }]
         && string.Concat(SqlToken.Read(create.Query.Text).Select(token => token.Text)).ToUpperInvariant()
             is "SELECT*FROMFOLLOW_POSTGRES(0)" or "FROMFOLLOW_POSTGRES(0)"
-        && columns.Take(keys).Select(key => key.Name).ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(create.Sink.Keys)
-            ? [create.Sink]
-            : create.Copies;
+        && columns.Take(keys).Select(key => key.Name).ToHashSet(StringComparer.OrdinalIgnoreCase).SetEquals(create.Sink.Keys);
 
-    public async Task<PreparedStream> RunAsync(
-        CreateStream create, List<FollowedSource> sources, SqlSink[] copies, StatementAttempt attempt, CancellationToken stop)
+    public async Task<PreparedStream> RunAsync(CreateStream create, SqlSink[] copies, StatementAttempt attempt, CancellationToken stop)
     {
-        var (name, hasVectors) = (create.Name, create.Options.DeletionVectors);
-        if (sources.DistinctBy(source => source.Source.Server).Count() > 1 || sources.Distinct().Count() < sources.Count)
-            throw new SqlFailedException("MIRROR copies different tables of one database. Create a stream for each database.");
-
-        foreach (var (source, copy) in sources.Zip(copies))
-        {
-            await sinks.RunAsync(copy with { Columns = source.Source.Columns }, source.Source, attempt, stop);
-            if (await catalog.FindAsync(copy.Name, stop) is not null && (await catalog.ReadAsync(copy.Name, null, stop)).Files.Count > 0)
-            {
-                throw new SqlFailedException(
-                    $"The table {copy.Name} has rows, which the copy would replace. Drop it, or choose another name.");
-            }
-        }
-
-        string[] names = [.. copies.Select(copy => copy.Name)];
-        return new(PlanAsync, Note: $" It keeps the table{(names.Length > 1 ? "s" : "")} {string.Join(", ", names)} up to date.");
+        var output = new MirrorOutput([]) { DeletionVectors = create.Options.DeletionVectors };
+        var stream = new StreamPlan(create.Name, "", null) { Life = attempt.Order.Id };
+        var empty = new MirrorPlan(stream, new(create.Sources[0].Server!, []), output, HasDeadLetters: false);
+        var found = await CheckAsync(empty, [], create.Sources.Zip(copies), attempt, stop);
+        var names = found.Fit.ConvertAll(one => one.Copy.Name);
+        var note = names.Count == 0 ? "" : $" It keeps the table{(names.Count > 1 ? "s" : "")} {string.Join(", ", names)} up to date.";
+        return new(PlanAsync, Note: note);
 
         async Task<StreamPlan> PlanAsync(StreamSink<DeadLetter>? letters)
         {
-            foreach (var (source, copy) in sources.Zip(copies))
-                await tables.CreateAsync(copy.Name, MirrorSink.SchemaOf(source.Table!.Layout!, copy.PartitionBy), hasVectors, stop);
+            var plan = await AddAsync(empty, [], found, attempt, stop);
+            return SqlPipelines.PlanOf(create.Name, EventNode<RowChange<DatabaseRow>>.Of(plan.Source), null, plan.Output, letters);
+        }
+    }
 
-            var database = new PostgresTables(
-                sources[0].Source.Server!, [.. sources.Select(source => source.Table! with { Layout = null })]);
-            var output = new MirrorOutput(names) { DeletionVectors = hasVectors };
-            return SqlPipelines.PlanOf(name, EventNode<RowChange<DatabaseRow>>.Of(database), null, output, letters);
+    /// <summary>Checks tables for a mirror that may have copies already. One that cannot be copied is left out with a warning.</summary>
+    public async Task<CheckedCopies> CheckAsync(
+        MirrorPlan plan, IReadOnlyList<TableCopy> present, IEnumerable<(SqlSource Source, SqlSink Copy)> given, StatementAttempt attempt,
+        CancellationToken stop)
+    {
+        if (given.Any(one => !MirrorPlan.IsSame(one.Source.Server!, plan.Source.Database)))
+            throw new SqlFailedException(OneDatabase);
+
+        await using var connection = await databases.OpenAsync(plan.Source.Database, stop);
+        var found = new CheckedCopies();
+        foreach (var (source, copy) in given)
+        {
+            if (SchemaTables.IsPattern(source.Name))
+                found.Schemas.Add(await SchemaTables.SchemaOfAsync(connection, source.Name, stop));
+            else
+                found.Listed.Add((copy.Name, await CheckAsync(connection, source, copy, found, attempt, stop)));
+        }
+
+        if (found.Listed.DistinctBy(one => one.Table.Name).Count() < found.Listed.Count)
+            throw new SqlFailedException(OneDatabase);
+
+        var known = found.Listed.Select(one => (one.Name, Source: one.Table.Name)).Concat(present.Select(one => (one.Table, one.Source)))
+            .Select(one => new MirroredTable(one.Item1, [one.Source], CopyPhase.Waiting)).ToList();
+        var ids = (await MirrorCatalog.FindStampsAsync(connection, known, stop)).Select(stamp => stamp?.Id ?? 0);
+        var output = plan.Output with { Schemas = [.. found.Schemas] };
+        var others = await SchemaTables.FindAsync(connection, output, ids, known.Select(copy => copy.Name), stop);
+        if (known.DistinctBy(copy => copy.Name, StringComparer.OrdinalIgnoreCase).Count() + others.Count > MirrorPlan.MaxTables)
+            throw new SqlFailedException($"A stream can copy up to {MirrorPlan.MaxTables} tables. Divide them among several streams.");
+
+        foreach (var table in others)
+        {
+            var source = new SqlSource(SqlSourceKind.Postgres, table.Sources[0]) { Server = plan.Source.Database };
+            await CheckAsync(connection, source, new(SqlSinkKind.KeyedTable, table.Name), found, attempt, stop);
+        }
+
+        if (found is { Fit.Count: 0, Schemas.Count: 0 })
+            throw new SqlFailedException(string.Join(' ', found.Problems));
+
+        foreach (var (copy, columns) in found.Fit.Where(one => !present.Any(own => MirrorPlan.IsSame(own.Table, one.Copy.Name))))
+            await CheckTableAsync(copy with { Columns = DatabaseColumns.FieldsOf(columns) }, attempt, stop);
+
+        attempt.Warnings.AddRange(found.Problems.Select(problem => $"A table is left out until it can be copied. {problem}"));
+        return found;
+    }
+
+    /// <summary>Creates the new copies, so that a query finds them at once and is told that they are empty. Returns the new plan.</summary>
+    public async Task<MirrorPlan> AddAsync(
+        MirrorPlan plan, IReadOnlyList<TableCopy> present, CheckedCopies found, StatementAttempt attempt, CancellationToken stop)
+    {
+        var output = new StreamOutput(plan.Stream.Name, 0, plan.Stream.Life);
+        foreach (var (copy, columns) in found.Fit.Where(one => !present.Any(own => MirrorPlan.IsSame(own.Table, one.Copy.Name))))
+        {
+            await tables.CreateAsync(copy.Name, CopyHeading.SchemaOf(columns, copy.PartitionBy), plan.Output.DeletionVectors, stop);
+            await tables.ClaimAsync(copy.Name, output, attempt.OperationId, MirroredTable.FirstWarning(copy.Name), stop);
+        }
+
+        return plan.Adding(found.Listed, found.Schemas);
+    }
+
+    private async Task<DatabaseTable> CheckAsync(
+        NpgsqlConnection connection, SqlSource source, SqlSink copy, CheckedCopies found, StatementAttempt attempt, CancellationToken stop)
+    {
+        TableCatalog.CheckName(copy.Name);
+        var existing = await PostgresTable.FindAsync(connection, source.Name, stop);
+        ReplicatedTable table;
+        try
+        {
+            table = await DatabaseColumns.FindTableAsync(connection, source.Name, RowIdentity.KeyOrOldRow, stop);
+        }
+        catch (ClusterException e) when (existing is not null)
+        {
+            found.Problems.Add(e.Message);
+            return await databases.WithTypesAsync(existing, source, stop);
+        }
+
+        var described = (await databases.DescribeAsync(0, source, table, attempt.Warnings, stop)).Table!;
+        found.Fit.Add((copy, described.Layout!.Columns));
+        return described with { Layout = null };
+    }
+
+    private async Task CheckTableAsync(SqlSink copy, StatementAttempt attempt, CancellationToken stop)
+    {
+        await sinks.RunAsync(copy, new(SqlSourceKind.Postgres, copy.Name), attempt, stop);
+        if (await catalog.FindAsync(copy.Name, stop) is not null && (await catalog.ReadAsync(copy.Name, null, stop)).Files.Count > 0)
+        {
+            throw new SqlFailedException(
+                $"The table {copy.Name} has rows, which the copy would replace. Drop it, or give the copy another name with AS.");
         }
     }
 }

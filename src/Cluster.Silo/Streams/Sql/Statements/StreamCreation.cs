@@ -62,7 +62,7 @@ internal sealed class StreamCreation(
         : error;
 
     /// <summary>Reports what sources and sinks refuse as the failure of the statement.</summary>
-    private static async Task<T> RefusingAsync<T>(Task<T> step)
+    public static async Task<T> RefusingAsync<T>(Task<T> step)
     {
         try
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Shared;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Sql;
 using Cluster.Streams;
@@ -32,7 +33,12 @@ internal sealed record StartStream(string Name) : StreamOrder(Name);
 
 internal sealed record StopStream(string Name) : StreamOrder(Name);
 
-internal sealed record RefreshTables(string Name) : StreamOrder(Name);
+/// <summary><paramref name="Tables"/> names some plain copies, or is empty.</summary>
+internal sealed record RefreshTables(string Name, string[] Tables) : StreamOrder(Name);
+
+internal sealed record AddCopies(string Name, SqlSource[] Sources, SqlSink[] Copies) : StreamOrder(Name);
+
+internal sealed record RemoveCopies(string Name, string[] Tables) : StreamOrder(Name);
 
 internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 
@@ -84,8 +90,19 @@ internal static class StreamParser
     private static StreamOrder Alter(StatementReader reader, string name) => reader.Take("START") ? new StartStream(name)
         : reader.Take("STOP") ? new StopStream(name)
         : reader.Take("SKIP") ? new SkipEvent(name)
-        : reader.Take("REFRESH") ? new RefreshTables(name)
-        : throw reader.Expected("START, STOP, SKIP or REFRESH");
+        : reader.Take("REFRESH") ? new RefreshTables(name, reader.IsAtEnd ? [] : TableNames(reader))
+        : reader.Take("REMOVE") ? new RemoveCopies(name, TableNames(reader))
+        : reader.Take("ADD") ? Copies(reader, name)
+        : throw reader.Expected("START, STOP, SKIP, REFRESH, ADD or REMOVE");
+
+    private static string[] TableNames(StatementReader reader)
+    {
+        List<string> names = [reader.TableName()];
+        while (reader.Take(","))
+            names.Add(reader.TableName());
+
+        return [.. names];
+    }
 
     private static CreateStream Create(StatementReader reader, SqlQuestion question)
     {
@@ -98,7 +115,10 @@ internal static class StreamParser
         TimeSpan? keep = reader.Take("KEEP") ? Duration(reader) : null;
         var options = StreamOptions.Parse(reader, sink?.Kind == SqlSinkKind.KeyedTable);
         if (sink is null && keep is null && reader.Take("MIRROR"))
-            return Mirror(reader, new(name, mayExist, [], question) { DeadLetters = letters, Options = options });
+        {
+            var (_, tables, copies) = Copies(reader, name);
+            return new(name, mayExist, tables, question) { Copies = copies, DeadLetters = letters, Options = options };
+        }
 
         if (!reader.Take("AS"))
             throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP, WITH or AS, in this order");
@@ -107,17 +127,26 @@ internal static class StreamParser
         return new CreateStream(name, mayExist, sources, query) { Sink = sink, DeadLetters = letters, Keep = keep, Options = options };
     }
 
-    private static CreateStream Mirror(StatementReader reader, CreateStream create)
+    private static AddCopies Copies(StatementReader reader, string stream)
     {
+        var (sources, copies) = (new List<SqlSource>(), new List<SqlSink>());
         do
         {
             var source = reader.Sees("follow_postgres", "(") ? FollowCall.Parse(reader, "") : throw reader.Expected("follow_postgres(...)");
-            var copy = new SqlSink(SqlSinkKind.KeyedTable, reader.Take("AS") ? reader.TableName() : source.Name.Split('.')[^1].Trim('"'));
-            create = create with { Sources = [.. create.Sources, source], Copies = [.. create.Copies, copy] };
+            var isSchema = SchemaTables.IsPattern(source.Name);
+            if (isSchema && (reader.Sees("AS") || source.Columns.Length > 0))
+                throw reader.Error("A schema takes neither types nor AS. Name such a table separately, beside its schema.");
+
+            var name = reader.Take("AS") ? reader.TableName() : source.Name.Split('.')[^1].Trim('"');
+            if (!isSchema && copies.Exists(copy => MirrorPlan.IsSame(copy.Name, name)))
+                throw reader.Error($"The stream would write the table {name} twice. Give a copy another name with AS.");
+
+            sources.Add(source);
+            copies.Add(new(SqlSinkKind.KeyedTable, isSchema ? source.Name : name));
         }
         while (reader.Take(","));
 
-        return create;
+        return new(stream, [.. sources], [.. copies]);
     }
 
     private static (SqlSource[] Sources, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)

@@ -35,12 +35,14 @@ internal sealed class StreamPreparation(
 
     public async Task<PreparedStream> RunAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
     {
-        var sources = await FindSourcesAsync(create, attempt, stop);
-        var prepared = MirrorPreparation.CopiesOf(create, sources) is [_, ..] copies
-            ? await mirrors.RunAsync(create, sources, copies, attempt, stop)
-            : await PrepareQueryAsync(create, sources, attempt, stop);
-        foreach (var source in create.DeadLetters is null ? [] : sources)
-            await sinks.RunAsync(create.DeadLetters! with { Columns = LetterColumns }, source.Source, attempt, stop);
+        var sources = create.Copies is [] ? await FindSourcesAsync(create, attempt, stop) : [];
+        var copies = MirrorPreparation.IsCopy(create, sources) ? [create.Sink!] : create.Copies;
+        var prepared = copies is []
+            ? await PrepareQueryAsync(create, sources, attempt, stop)
+            : await mirrors.RunAsync(create, copies, attempt, stop);
+        var checkedSources = sources is [] ? create.Sources : sources.Select(found => found.Source);
+        foreach (var source in create.DeadLetters is null ? [] : checkedSources)
+            await sinks.RunAsync(create.DeadLetters! with { Columns = LetterColumns }, source, attempt, stop);
 
         var warnings = attempt.Warnings.Distinct().ToList();
         attempt.Warnings.Clear();
@@ -115,6 +117,8 @@ internal sealed class StreamPreparation(
                 var fields = TableFields.Of(sink.Columns, declares: true);
                 var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, fields);
                 await tables.CreateAsync(sink.Name, schema, create.Options.DeletionVectors, stop);
+                if (sources.Exists(source => source.Table is not null))
+                    await tables.ClaimAsync(sink.Name, new(create.Name, 0, attempt.Order.Id), attempt.OperationId, "", stop);
             }
 
             return keyed is null

@@ -3,6 +3,7 @@ using Cluster.Security;
 using Cluster.Silo.Security;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -12,8 +13,8 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <inheritdoc cref="IStreamStatements"/>
 internal sealed class StreamStatements(
-    StreamCatalog catalog, StreamCreation creation, TableRefresh refresh, StreamFinder finder, WriteRules rules, IGrainFactory grains)
-    : IStreamStatements
+    StreamCatalog catalog, StreamCreation creation, TableRefresh refresh, MirrorStatements mirrors, StreamFinder finder, WriteRules rules,
+    IGrainFactory grains) : IStreamStatements
 {
     public async Task<SqlStatementResult> RunAsync(StatementAttempt attempt, CancellationToken stop)
     {
@@ -67,8 +68,11 @@ internal sealed class StreamStatements(
 
     private async Task<string> ChangeAsync(StreamOrder order, StreamPlan plan, StatementAttempt attempt, CancellationToken stop)
     {
-        if (order is RefreshTables)
+        if (order is RefreshTables { Tables: [] } && MirrorPlan.Find(plan) is null)
             return await refresh.RunAsync(plan, attempt, stop);
+
+        if (order is RefreshTables or AddCopies or RemoveCopies)
+            return await mirrors.RunAsync(order, plan, attempt, stop);
 
         var (name, grain) = (plan.Name, grains.GetGrain<IStreamGrain>(plan.Name));
         if (order is StartStream && plan.Sql is null)

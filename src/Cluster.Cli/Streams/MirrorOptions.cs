@@ -1,0 +1,123 @@
+using System.CommandLine;
+
+namespace Cluster.Cli.Streams;
+
+/// <summary>The arguments of <c>cluster mirror</c>, and the statement that they stand for.</summary>
+internal sealed class MirrorOptions
+{
+    private readonly Argument<string> _database = new("DATABASE") { Description = "The name of a connection string on the silos." };
+    private readonly Argument<string[]> _tables = new("TABLE") { Description = "The tables to copy.", Arity = ArgumentArity.ZeroOrMore };
+    private readonly Option<bool> _all = new("--all") { Description = "Copy all tables of the default schema, including later ones." };
+    private readonly Option<string[]> _schemas = new("--schema") { Description = "Copy all tables of this schema.", HelpName = "NAME" };
+    private readonly Option<bool> _again = new("--again") { Description = "Take a new snapshot of these copies, or of all." };
+    private readonly Option<bool> _remove = new("--remove") { Description = "Stop updating these copies. Their rows stay." };
+    private readonly Option<string?> _name = new("--name") { Description = "The stream's name. Default: mirror_DATABASE." };
+
+    private readonly Option<string[]> _types = new("--type")
+    {
+        Description = "Read a column as VARCHAR, or a numeric as DOUBLE or another DECIMAL.",
+        HelpName = "TABLE.COLUMN=TYPE",
+    };
+
+    private readonly Option<bool> _vectors = new("--deletion-vectors")
+    {
+        Description = "Mark changed rows instead of rewriting their files. Older Delta Lake readers refuse such copies.",
+    };
+
+    private readonly Option<int> _interval = new("--interval")
+    {
+        Description = "The time between commits. Default: 1.",
+        HelpName = "SECONDS",
+        CustomParser = IntegerParser.InRange("--interval", 1, 3600),
+    };
+
+    public MirrorOptions(Command command)
+    {
+        command.Add(_database);
+        command.Add(_tables);
+        Array.ForEach<Option>([_all, _schemas, _vectors, _interval, _types, _again, _remove, _name], command.Add);
+        command.Validators.Add(result =>
+        {
+            var hasTables = result.GetValue(_tables) is [_, ..];
+            var (isRemoval, isRefresh) = (result.GetValue(_remove), result.GetValue(_again));
+            var addsMore = Array.Exists<Option>([_all, _schemas, _types], option => result.GetResult(option) is { Implicit: false });
+            if (result.GetValue(_types)?.FirstOrDefault(type => Split(type) is null) is { } wrong)
+                result.AddError($"--type '{wrong}' is not valid. Write it as orders.rate=DOUBLE.");
+            else if (isRemoval && (isRefresh || addsMore || !hasTables))
+                result.AddError("--remove takes only the names of copies.");
+            else if (isRefresh && addsMore)
+                result.AddError("--again takes only the names of copies.");
+            else if (!(isRefresh || hasTables || addsMore))
+                result.AddError("Name the tables to copy, or use --all.");
+        });
+    }
+
+    public string StreamOf(ParseResult arguments) => arguments.GetValue(_name)
+        ?? $"mirror_{string.Concat(arguments.GetRequiredValue(_database).Select(one => char.IsAsciiLetterOrDigit(one) ? one : '_'))}";
+
+    public bool Removes(ParseResult arguments) => arguments.GetValue(_remove);
+
+    /// <summary>The names of the copies that the command line names.</summary>
+    public IEnumerable<string> CopiesOf(ParseResult arguments) => TablesOf(arguments).Select(table => table.Split('.')[^1].Trim('"'));
+
+    /// <param name="arguments">The command line.</param>
+    /// <param name="existing">The statement that created the stream, or null if there is no such stream.</param>
+    public string StatementOf(ParseResult arguments, string? existing)
+    {
+        var (database, stream, with) = (arguments.GetRequiredValue(_database), Quote(StreamOf(arguments), "\""), WithOf(arguments));
+        if (database.AsSpan().ContainsAny("=:"))
+        {
+            throw new CommandFailedException(
+                ExitCode.Failed, "Set ConnectionStrings:NAME on each silo, and give that NAME as the database.");
+        }
+
+        if (existing is not null && !with.TrueForAll(option => existing.Contains(option, StringComparison.OrdinalIgnoreCase)))
+        {
+            throw new CommandFailedException(
+                ExitCode.Failed, $"The stream {stream} has other options. Leave them out, or start another stream with --name.");
+        }
+
+        var copies = string.Join(", ", CopiesOf(arguments).Select(copy => Quote(copy, "\"")));
+        if (Removes(arguments) || arguments.GetValue(_again))
+            return $"ALTER STREAM {stream} {(Removes(arguments) ? "REMOVE" : "REFRESH")} {copies}";
+
+        var schemas = arguments.GetValue(_schemas) is [_, ..] named ? Array.ConvertAll(named, schema => $"{schema}.*") : null;
+        var sources = TablesOf(arguments).Concat(schemas ?? (arguments.GetValue(_all) ? ["*"] : []))
+            .Select(table => $"follow_postgres({Quote(database)}, {Quote(table)}{TypesOf(arguments, table)})");
+
+        // Older silos refuse WITH.
+        var clause = with is [] ? "" : $"WITH ({string.Join(", ", with)}) ";
+        return (existing is null ? $"CREATE STREAM {stream} {clause}MIRROR " : $"ALTER STREAM {stream} ADD ") + string.Join(", ", sources);
+    }
+
+    private static (string Table, string Column, string Type)? Split(string text) =>
+        text.Split('=') is [var name, [_, ..] type] && name.LastIndexOf('.') is > 0 and var dot
+            ? (name[..dot], name[(dot + 1)..], type)
+            : null;
+
+    private static string Quote(string text, string mark = "'") => mark + text.Replace(mark, mark + mark, StringComparison.Ordinal) + mark;
+
+    private IEnumerable<(string Table, string Column, string Type)> Types(ParseResult arguments) =>
+        (arguments.GetValue(_types) ?? []).Select(type => Split(type)!.Value);
+
+    private IEnumerable<string> TablesOf(ParseResult arguments) =>
+        (arguments.GetValue(_tables) ?? []).Union(Types(arguments).Select(type => type.Table));
+
+    private string TypesOf(ParseResult arguments, string table)
+    {
+        var types = Types(arguments).Where(type => type.Table == table).Select(type => $"{Quote(type.Column, "\"")}: {Quote(type.Type)}");
+        return types.Any() ? $", types = {{{string.Join(", ", types)}}}" : "";
+    }
+
+    private List<string> WithOf(ParseResult arguments)
+    {
+        var options = new List<string>();
+        if (arguments.GetValue(_vectors))
+            options.Add("deletion_vectors = true");
+
+        if (arguments.GetValue(_interval) is > 0 and var seconds)
+            options.Add($"interval = {seconds} SECONDS");
+
+        return options;
+    }
+}

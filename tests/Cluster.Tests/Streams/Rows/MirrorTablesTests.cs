@@ -1,0 +1,159 @@
+using Cluster.Cli.Connection;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Tests.Cli;
+using Cluster.Tests.Streams.Statements;
+
+namespace Cluster.Tests.Streams.Rows;
+
+/// <summary>Which tables a mirror copies, and what their readers are told.</summary>
+[Collection(nameof(StreamSilos))]
+public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
+{
+    [LongFact]
+    public async Task Schema_IncludesLaterTables_AndLeavesOutThoseThatItWouldHarm()
+    {
+        await ExecuteAsync("""
+            CREATE SCHEMA crm; SET search_path = crm;
+            CREATE TABLE leads (id int PRIMARY KEY); CREATE TABLE audit (n int, what text); CREATE TABLE visits (n int, page text);
+            CREATE TABLE codes (code text NOT NULL, n int); CREATE UNIQUE INDEX by_code ON codes (code); CREATE VIEW seen AS TABLE leads;
+            ALTER TABLE codes REPLICA IDENTITY USING INDEX by_code; ALTER TABLE visits REPLICA IDENTITY FULL;
+            INSERT INTO leads VALUES (1); INSERT INTO audit VALUES (1); INSERT INTO codes VALUES ('a', 1), ('b', 2);
+            INSERT INTO visits VALUES (1, 'a'), (1, 'a'), (1, 'a'), (NULL, NULL), (NULL, NULL), (2, 'b')
+            """);
+        var created = await Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'crm.*')"), Token);
+        Assert.Contains("crm.audit", Assert.Single(created.Warnings), StringComparison.Ordinal);
+        await FollowsAsync("visits", "crm.visits");
+
+        await ExecuteAsync("""
+            SET search_path = crm; UPDATE audit SET n = 2; UPDATE codes SET code = 'c' WHERE n = 1; DELETE FROM codes WHERE n = 2;
+            DELETE FROM visits WHERE ctid IN (SELECT min(ctid) FROM visits GROUP BY n); UPDATE visits SET page = 'c' WHERE n IS NULL;
+            CREATE TABLE deals (id int PRIMARY KEY); INSERT INTO deals VALUES (7)
+            """);
+        var status = await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Following) == 4);
+        Assert.Equal(TableCopyState.LeftOut, status.Copies.Single(copy => copy.Table == "audit").State);
+        Assert.Null(status.Problem);
+
+        await ExecuteAsync("ALTER TABLE crm.audit REPLICA IDENTITY FULL");
+        await StatusAsync(status => status.Copies.All(copy => copy.State == TableCopyState.Following));
+        foreach (var table in (string[])["visits", "codes", "deals", "audit"])
+            await FollowsAsync(table, $"crm.{table}");
+
+        // The application can update the table again as soon as the stream has seen this.
+        await ExecuteAsync("ALTER TABLE crm.audit REPLICA IDENTITY DEFAULT");
+        await WarnsAsync("audit", "no primary key");
+        await ExecuteAsync("UPDATE crm.audit SET n = 3");
+    }
+
+    [LongFact]
+    public async Task Command_AddsRemovesAndRefillsCopies_OneByOne()
+    {
+        await ExecuteAsync("""
+            CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE two (id int PRIMARY KEY, n numeric);
+            INSERT INTO one SELECT generate_series(1, 500); INSERT INTO two VALUES (1, 10 / 3.0)
+            """);
+        await using var appHost = await FakeAppHost.StartAsync();
+        Assert.Equal("", await FailureOfAsync("one", "--deletion-vectors"));
+        Assert.Equal("500", await Sql.TextAsync("SELECT count(*) FROM one"));
+        Assert.Contains("has other options", await FailureOfAsync("two", "--interval", "5"), StringComparison.Ordinal);
+        Assert.Contains("cannot hold 3.333", await FailureOfAsync("one", "two"), StringComparison.Ordinal);
+        Assert.Equal("", await FailureOfAsync("--type", "two.n=VARCHAR"));
+        Assert.Equal("1,3.3333333333333333", await Sql.TextAsync("FROM two"));
+
+        await Sql.RunAsync("DROP TABLE two");
+        await ExecuteAsync("UPDATE two SET n = 2");
+        await StatusAsync(status => status.Problem?.Contains("REFRESH two", StringComparison.Ordinal) == true);
+        Assert.Equal("", await FailureOfAsync("two", "--again"));
+        Assert.Equal("1,2", await Sql.TextAsync("FROM two"));
+
+        Assert.Equal("", await FailureOfAsync("two", "--remove"));
+        await StatusAsync(status => status.Copies.Count == 1);
+        await ExecuteAsync("INSERT INTO two VALUES (3); DELETE FROM one WHERE id = 1");
+        await FollowsAsync("one");
+
+        Assert.Equal(("id,n\n1,2", ""), await MigratingShop.ReadCopyAsync(Sql, "two"));
+        Assert.Equal(["one"], await QueryAsync("SELECT tablename::text FROM pg_publication_tables"));
+        Assert.InRange((await StatusAsync(_ => true)).Events, 500, 999);
+        Assert.Contains("no copy three. It has one.", await FailureOfAsync("three", "--again"), StringComparison.Ordinal);
+
+        async Task<string> FailureOfAsync(params string[] arguments)
+        {
+            var run = await CliRun.RunAsync(
+                appHost.Folder, ["mirror", "shop", .. arguments, "--name", Name],
+                (_, _, _) => Task.FromResult(new ClusterConnection(Silos.Client)));
+            return run.ExitCode == 0 ? "" : run.Error;
+        }
+    }
+
+    [LongFact]
+    public async Task Copy_KeepsItsRowsAndWarns_WhileStopped_AfterAGap_AndUntilItsSnapshotIsComplete()
+    {
+        await ExecuteAsync("CREATE TABLE rentals (id int PRIMARY KEY); INSERT INTO rentals SELECT generate_series(1, 30000)");
+        await using var writer = await OpenAsync();
+        await ExecuteAsync(writer, "BEGIN; SELECT txid_current()");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'rentals')");
+        await WarnsAsync("rentals", "until its first snapshot is complete");
+        await ExecuteAsync(writer, "COMMIT");
+        Assert.Equal(["0", "30000"], (await CountsAsync(until: "30000")).Union(["0"]).Order());
+
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        await WarnsAsync("rentals", "is stopped");
+        await ExecuteAsync("SELECT pg_terminate_backend(active_pid, 60000) FROM pg_replication_slots");
+        await ExecuteAsync("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots; DELETE FROM rentals WHERE id <= 10");
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+        await WarnsAsync("rentals", "was dropped");
+
+        await ExecuteAsync(writer, "BEGIN; SELECT txid_current()");
+        await SkipAsync("was dropped");
+        await WarnsAsync("rentals", "until its new snapshot is complete");
+        await ExecuteAsync(writer, "COMMIT");
+        Assert.Equal(["29990", "30000"], (await CountsAsync(until: "29990")).Union(["30000"]).Order());
+
+        // An outside reader can open any version.
+        var last = (await Silos.Client.Tables.ListAsync(Token)).Single(table => table.Name == "rentals").Version;
+        var counts = Enumerable.Range(0, (int)last! + 1).Select(version => $"(SELECT count(*) FROM rentals AT (VERSION => {version}))");
+        Assert.Matches("^(0,)+(30000,)+(29990,?)+$", await Sql.TextAsync($"SELECT {string.Join(", ", counts)}"));
+
+        async Task<HashSet<string>> CountsAsync(string until)
+        {
+            var seen = new HashSet<string>();
+            await Eventually.GivesAsync(ReadAsync, isRight => isRight);
+            return seen;
+
+            async Task<bool> ReadAsync()
+            {
+                var (rows, warnings) = await MigratingShop.ReadCopyAsync(Sql, "(SELECT count(*) AS n FROM rentals)");
+                seen.Add(rows[2..]);
+                Assert.True(rows[2..] == until || warnings is not "", rows);
+                return warnings is "";
+            }
+        }
+    }
+
+    [LongFact]
+    public async Task KeyedTableOfAQuery_Warns_WhileItsStreamIsStopped()
+    {
+        await ExecuteAsync("CREATE TABLE tills (id int PRIMARY KEY); INSERT INTO tills VALUES (1)");
+        await Sql.RunAsync(
+            $"CREATE STREAM {Name} INTO TABLE doubled KEY (id) AS SELECT 2 * id AS id FROM follow_postgres('shop', 'tills')");
+        await FollowsAsync("doubled", "(SELECT 2 * id AS id FROM tills) t");
+
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+
+        await WarnsAsync("doubled", "is stopped");
+    }
+
+    [LongFact]
+    public async Task VirtualColumns_AreLeftOut_AndTheSlotSurvivesAFailover()
+    {
+        await RequireVersionAsync(18);
+        await ExecuteAsync("CREATE TABLE film (id int PRIMARY KEY, hours int GENERATED ALWAYS AS (id / 60)); INSERT INTO film VALUES (1)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'film')");
+        await FollowsAsync("film", "(SELECT id FROM film) t");
+
+        await ExecuteAsync("ALTER TABLE film ADD days int GENERATED ALWAYS AS (id / 1440); UPDATE film SET id = 2");
+
+        await FollowsAsync("film", "(SELECT id FROM film) t");
+        Assert.Equal(["true"], await QueryAsync("SELECT failover::text FROM pg_replication_slots WHERE NOT temporary"));
+    }
+}
