@@ -21,6 +21,12 @@ internal interface IPgBackend
     /// <summary>Lets the silos read a file during a call, which gets the file's path.</summary>
     Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken);
 
+    /// <summary>Returns the path for a temporary file in a store. Silos delete such a file after a day.</summary>
+    string NewFile(string extension);
+
+    /// <summary>Deletes a temporary file if it can, and never throws.</summary>
+    Task DeleteFileAsync(string path);
+
     /// <summary>Lists the tables, the views and the streams' views. The last have columns only on request.</summary>
     Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken);
 }
@@ -31,4 +37,11 @@ internal interface IPgBackend
 /// <param name="Columns">Its columns, in order.</param>
 /// <param name="Error">Why its columns cannot be read, or null.</param>
 internal sealed record CatalogTable(
-    string Name, string? Query, IReadOnlyList<(string Name, string Type, bool IsNullable)> Columns, string? Error);
+    string Name, string? Query, IReadOnlyList<(string Name, string Type, bool IsNullable)> Columns, string? Error)
+{
+    /// <summary>The folder of a table, which a later table of the same name does not get.</summary>
+    public string? Location { get; init; }
+
+    /// <summary>The latest version of a table.</summary>
+    public long? Version { get; init; }
+}

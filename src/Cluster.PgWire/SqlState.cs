@@ -22,6 +22,7 @@ internal static class SqlState
     public const string HasDependents = "2BP01";
     public const string UnknownPortal = "34000";
     public const string UnknownSavepoint = "3B001";
+    public const string Conflict = "40001";
     public const string OutcomeUnknown = "40003";
     public const string AccessDenied = "42501";
     public const string SyntaxError = "42601";
@@ -29,11 +30,13 @@ internal static class SqlState
     public const string UnknownColumn = "42703";
     public const string UnknownSetting = "42704";
     public const string TypeMismatch = "42804";
+    public const string WrongKind = "42809";
     public const string UnknownFunction = "42883";
     public const string UnknownTable = "42P01";
     public const string UnknownParameter = "42P02";
     public const string DuplicatePortal = "42P03";
     public const string DuplicateStatement = "42P05";
+    public const string DuplicateTable = "42P07";
     public const string UnclearType = "42P18";
     public const string OutOfMemory = "53200";
     public const string TooManyConnections = "53300";
@@ -47,9 +50,10 @@ internal static class SqlState
     /// <summary>Silos report failures as text. The first phrase that occurs in its first line decides.</summary>
     private static readonly (string Phrase, string State)[] Phrases =
     [
+        (StagedTable.Conflict, Conflict), ("already exists", DuplicateTable),
         ("out of range for the destination type", OutOfRange), ("An aggregate function cannot", "42803"),
         ("Conversion Error", InvalidText), ("Out of Range Error", OutOfRange), ("syntax error", SyntaxError), ("Parser Error", SyntaxError),
-        ("unterminated", SyntaxError), ("already exists", "42P07"), ("Table with name", UnknownTable), ("There is no table", UnknownTable),
+        ("unterminated", SyntaxError), ("Table with name", UnknownTable), ("There is no table", UnknownTable),
         ("Referenced column", UnknownColumn), ("does not have a column", UnknownColumn), ("Function with name", UnknownFunction),
         ("No function matches", UnknownFunction), ("Binder Error", "42000"), ("Catalog Error", "42000"), ("No files found", UnknownTable),
         ("Only queries", NotSupported), ("not supported", NotSupported), ("Sql:MaxResultBytes", LimitExceeded),

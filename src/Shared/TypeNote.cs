@@ -18,6 +18,9 @@ internal static partial class TypeNote
     public static string Of(IEnumerable<(string Name, string Type)> columns) =>
         Start + JsonSerializer.Serialize(columns.ToDictionary()).Replace("*", @"\u002A", StringComparison.Ordinal) + "*/";
 
+    /// <summary>Whether a note starts at an index of a text.</summary>
+    public static bool Follows(string text, int index) => text.AsSpan(index).StartsWith(Start, StringComparison.Ordinal);
+
     /// <summary>Finds the notes of a query, each with the name, the call or the subquery before it.</summary>
     public static IEnumerable<(string Source, Dictionary<string, string> Types)> In(string text)
     {

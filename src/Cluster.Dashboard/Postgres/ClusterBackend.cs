@@ -43,8 +43,7 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
 
     public async Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken)
     {
-        // Silos sweep the files with this prefix that are left behind.
-        var path = $"store://main/.tmp/query-{Guid.NewGuid():N}.csv";
+        var path = NewFile(".csv");
         await CallAsync(client => client.Files.PutAsync(content, path, null, cancellationToken), "");
         try
         {
@@ -52,10 +51,14 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
         }
         finally
         {
-            await ((Task)cluster.Client.Files.DeleteAsync(path, CancellationToken.None))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await DeleteFileAsync(path);
         }
     }
+
+    public string NewFile(string extension) => $"store://main/.tmp/query-{Guid.NewGuid():N}{extension}";
+
+    public async Task DeleteFileAsync(string path) =>
+        await ((Task)cluster.Client.Files.DeleteAsync(path, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     public async Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(
         BoundSql sql, CancellationToken cancellationToken)
@@ -70,7 +73,11 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
             {
                 var tables = await client.Tables.ListAsync(cancellationToken);
                 var listed = tables.Select(table => new CatalogTable(
-                    table.Name, table.Query, [.. table.Columns.Select(one => (one.Name, one.Type, one.IsNullable))], table.Error)).ToList();
+                    table.Name, table.Query, [.. table.Columns.Select(one => (one.Name, one.Type, one.IsNullable))], table.Error)
+                {
+                    Location = table.Location,
+                    Version = table.Version,
+                }).ToList();
                 foreach (var name in await QuerySource.StreamViewsAsync(client, tables, cancellationToken))
                 {
                     var view = new CatalogTable(name, "-- the view of a stream", [], null);

@@ -10,7 +10,7 @@ internal static class CatalogData
     private const int FirstTableOid = 16_384;
 
     public static async Task AddAsync(
-        BoundSql sql, IPgBackend backend, Login login, Settings settings, Action<string> warn, CancellationToken cancellationToken)
+        BoundSql sql, Transaction transaction, Login login, Settings settings, Action<string> warn, CancellationToken cancellationToken)
     {
         var used = Token.Of(sql.Text).Select(token => token.Text).ToHashSet();
         var database = login.Startup.GetValueOrDefault("database", "cluster");
@@ -29,7 +29,7 @@ internal static class CatalogData
             return;
 
         var oids = new HashSet<int>();
-        var tables = (await backend.ListTablesAsync(used.Contains("$pg_columns"), cancellationToken))
+        var tables = (await transaction.ListTablesAsync(used.Contains("$pg_columns"), cancellationToken))
             .Select(table => (table, oid: TakeOid(table.Name, oids))).ToList();
         Add("pg_tables", tables.Select(entry => new { _table = entry.oid, _name = entry.table.Name, _query = entry.table.Query }));
         Add("pg_columns", tables.SelectMany(entry => entry.table.Columns.Select((column, i) =>

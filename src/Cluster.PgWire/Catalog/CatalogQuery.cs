@@ -100,6 +100,11 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
                 // Drivers escape the underscores of a name, and DuckDB has no default escape character.
                 term += @" ESCAPE '\'";
             }
+            else if (previous == "=" && term.Split('(', '.') is ["any", _, "indkey)"])
+            {
+                // DuckDB takes ANY for a subquery, which the condition of an outer join cannot have. SQLAlchemy 1.4 puts one there.
+                (terms[^1], term) = (" in ", term["any(".Length..^1]);
+            }
             else if (previous == "collate" && term.Trim('"') is "default" or "C")
             {
                 terms[^1] = term = "";
@@ -145,6 +150,10 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
         var isArray = tokens.At(_at) is ['\'', '{', ..]
             && ((tokens.At(_at - 2), tokens.At(_at - 1)) is ("any" or "all", "(")
                 || (tokens.At(_at + 1), tokens.At(_at + 3)) is ("::", "["));
+
+        // A column that is cast to regtype gives a name, so a constant that is compared with it must give one too.
+        var isBesideName = tokens[_at].IsString && tokens.At(_at - 1) is "=" or ">"
+            && tokens.At(_at - (tokens.At(_at - 2) is "!" or "<" ? 3 : 2)) == "regtype";
         var term = isArray ? $"[{Term.List(TextFormat.ReadArray(tokens[_at++].Value).Select(Term.Untyped))}]"
             : tokens.At(_at) == "(" ? ""
             : ReadName();
@@ -172,7 +181,12 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
         while (tokens.At(_at) == "::" && _at + 1 < tokens.Count)
         {
             _at++;
-            term = Cast(term, ReadName(), isCall: false);
+            var type = ReadName();
+            var isList = (type, tokens.At(_at), tokens.At(_at + 1)) is ("regtype", "[", "]");
+            _at += isList ? 2 : 0;
+            term = isList ? Expand("regtypesout", [term])
+                : isBesideName && type == "regtype" ? Expand("regtypename", [term])
+                : Cast(term, type, isCall: false);
             CheckSize(term.Length, ++depth);
         }
 

@@ -38,7 +38,11 @@ pg_type AS
   FROM _types;
 
 -- Drivers recognize a type by the function that receives it. They read typreceive both as a name and as an OID.
-pg_proc AS SELECT DISTINCT typreceive AS oid, typreceive AS proname, 11 AS pronamespace, 'f' AS prokind FROM pg_type;
+pg_proc AS
+  SELECT typreceive AS oid, typreceive AS proname, 11 AS pronamespace, 'f' AS prokind, min(pg_type.oid) AS prorettype, false AS proretset,
+    []::INT[] AS proargtypes, NULL::INT[] AS proallargtypes, NULL::TEXT[] AS proargnames, NULL::TEXT[] AS proargmodes,
+    NULL::TEXT AS proargdefaults
+  FROM pg_type GROUP BY typreceive;
 pg_stat_user_tables, pg_stat_all_tables AS
   SELECT _table AS relid, 'public' AS schemaname, _name AS relname, NULL::BIGINT AS n_live_tup, NULL::BIGINT AS n_dead_tup
   FROM _tables WHERE _query IS NULL;
@@ -144,6 +148,9 @@ regclassin() AS
   FROM _tables WHERE regexp_replace(lower(replace(@1::TEXT, '"', '')), '^public\.', '') IN (lower(_name), _table::TEXT);
 regclassout() AS SELECT _name FROM _tables WHERE @1::TEXT IN (_table::TEXT, _name);
 regtypeout() AS SELECT _long FROM _types WHERE _type = @1;
+regtypesout() AS
+  SELECT if(len(@1) = 0, [], (SELECT list(_long ORDER BY _n) FROM unnest(@1) WITH ORDINALITY _u(_type, _n) JOIN _types USING (_type)));
+regtypename() AS SELECT coalesce(min(_long), @1) FROM _types WHERE replace(@1, 'pg_catalog.', '') = _short;
 regnamespacein() AS SELECT _namespace FROM _schemas WHERE _schema = @1;
 regnamespaceout() AS SELECT _schema FROM _schemas WHERE _namespace = @1;
 regprocin(), regprocout() AS replace(@1::TEXT, 'pg_catalog.', '');

@@ -5,6 +5,8 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
 {
     private IEnumerator<object?[]>? _rows;
     private bool _hasFailed;
+    private bool _isAtEnd;
+    private long _position;
 
     public Statement Statement => statement;
 
@@ -17,6 +19,9 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
 
     /// <summary>The command tag, once a statement without rows has run.</summary>
     public string? Tag { get; set; }
+
+    /// <summary>Whether DECLARE has made it. It then keeps its result until it is closed.</summary>
+    public bool IsCursor { get; init; }
 
     /// <summary>Whether it is a cursor that outlasts its transaction.</summary>
     public bool IsHeld { get; init; }
@@ -64,7 +69,7 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
         static bool IsExpression(string name) => name == "NULL" || name.AsSpan().ContainsAny("('$");
     }
 
-    /// <summary>Returns the next row, or releases the result and returns null.</summary>
+    /// <summary>Returns the next row, or null at the end.</summary>
     public object?[]? NextRow()
     {
         if (_hasFailed)
@@ -72,11 +77,22 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
 
         // An enumerator that has thrown looks like one at its end.
         _hasFailed = true;
-        if (_rows?.MoveNext() != true)
+        var hasRow = _rows?.MoveNext() == true;
+        if (!hasRow && !IsCursor)
             Release();
 
-        _hasFailed = false;
-        return _rows?.Current;
+        (_hasFailed, _position, _isAtEnd) = (false, _position + (hasRow ? 1 : 0), !hasRow);
+        return hasRow ? _rows!.Current : null;
+    }
+
+    /// <summary>Moves a cursor before its first row, and returns the number of rows before the one that it was on.</summary>
+    public long Rewind()
+    {
+        var result = IsCursor ? Result! : throw new PgException(SqlState.UnknownPortal, "Only a cursor can move back. Use DECLARE.");
+        var passed = _isAtEnd ? _position : Math.Max(0, _position - 1);
+        _rows?.Dispose();
+        (_rows, _position, _isAtEnd) = (result.Rows.GetEnumerator(), 0, false);
+        return passed;
     }
 
     public void Release()

@@ -1,6 +1,6 @@
 namespace Cluster.PgWire;
 
-/// <summary>DECLARE, FETCH and MOVE. A cursor is a named portal, and only moves forward.</summary>
+/// <summary>DECLARE, FETCH and MOVE. A cursor is a named portal, and moves only forward or back to its start.</summary>
 internal sealed partial class Session
 {
     private async Task<string> DeclareAsync(Portal portal, CancellationToken cancellationToken)
@@ -16,7 +16,7 @@ internal sealed partial class Session
             throw new PgException(SqlState.NoTransaction, "A cursor needs a transaction block. Send BEGIN, or declare it WITH HOLD.");
 
         var query = portal.Statement.Part(portal.Statement.Text[reader.Index..]);
-        var cursor = new Portal(query, portal.Parameters, Formats.Text, 0) { IsHeld = isHeld };
+        var cursor = new Portal(query, portal.Parameters, Formats.Text, 0) { IsCursor = true, IsHeld = isHeld };
         _prepared.Add(name, cursor);
         try
         {
@@ -28,6 +28,15 @@ internal sealed partial class Session
             _prepared.Portals.Remove(name);
             throw;
         }
+    }
+
+    /// <summary>Returns the number of rows that the cursor has passed. postgres_fdw rewinds a cursor to scan a table again.</summary>
+    private long Move(Statement statement)
+    {
+        var reader = new DialectReader(statement.Text) { Position = 1 };
+        return reader.Take("backward", "all") && reader.TakeAny("from", "in") is not null && reader.Peek(1) is ""
+            ? _prepared.FindPortal(reader.Name()).Rewind()
+            : Fetch(statement).Rows.Count();
     }
 
     /// <summary>Returns the rows of FETCH or MOVE, which advance the cursor as they are read.</summary>

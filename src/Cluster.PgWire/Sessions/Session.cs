@@ -19,16 +19,30 @@ internal sealed partial class Session
         _prepared = prepared;
         _writer = writer;
         _settings = new Settings(login.Startup, writer.Warn);
-        _commands = new SessionCommands(_settings, _prepared, Warn);
         _runner = new StatementRunner(backend, login, _settings, Warn, time);
+        _commands = new SessionCommands(_settings, _prepared, _runner, Warn);
     }
+
+    private bool WantsNotices => _settings["client_min_messages"] is not ("warning" or "error");
 
     /// <inheritdoc cref="StatementRunner.Cancel"/>
     public void Cancel() => _runner.Cancel();
 
-    /// <summary>Runs until the client sends Terminate.</summary>
+    /// <summary>Runs until the client sends Terminate. An open transaction block then has no effect.</summary>
     /// <exception cref="PgException">The connection cannot continue.</exception>
     public async Task RunAsync(Stream input, int maxMessageBytes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ReceiveAsync(input, maxMessageBytes, cancellationToken);
+        }
+        finally
+        {
+            await _runner.Transaction.EndAsync();
+        }
+    }
+
+    private async Task ReceiveAsync(Stream input, int maxMessageBytes, CancellationToken cancellationToken)
     {
         await ReadyAsync(cancellationToken);
         _receive = ClientMessage.ReaderOf(input, maxMessageBytes, cancellationToken);
@@ -229,11 +243,8 @@ internal sealed partial class Session
     /// <summary>Names each difference from PostgreSQL once in a session.</summary>
     private void NotifyOfDialect(Portal portal, IReadOnlyList<PgColumn> columns)
     {
-        if (!_runner.IsPostgres && _settings["client_min_messages"] is not ("warning" or "error")
-            && !CatalogQuery.Applies(portal.Statement))
-        {
+        if (!_runner.IsPostgres && WantsNotices && !CatalogQuery.Applies(portal.Statement))
             DialectNotices.For(portal.Statement, portal.Parameters, columns).Where(_notices.Add).ToList().ForEach(_writer.Notify);
-        }
     }
 
     private async Task ExecuteAsync(string name, int maxRows, CancellationToken cancellationToken)
@@ -273,8 +284,8 @@ internal sealed partial class Session
             return statement.Keyword switch
             {
                 "declare" => await DeclareAsync(portal, cancellationToken),
-                "move" => $"MOVE {Fetch(statement).Rows.Count()}",
-                _ => _commands.Run(statement),
+                "move" => $"MOVE {Move(statement)}",
+                _ => await RunSessionCommandAsync(statement, cancellationToken),
             };
         }
 
@@ -283,6 +294,9 @@ internal sealed partial class Session
             return await CopyOutAsync(copy, portal, cancellationToken);
 
         _commands.CheckCanWrite();
+        if (Absent.IndexedTable(statement) is { } table)
+            return await SkipIndexAsync(table, cancellationToken);
+
         var tag = await (copy is null
             ? _runner.WriteAsync(statement, portal.Parameters, cancellationToken)
             : CopyInAsync(copy, cancellationToken));
@@ -290,8 +304,25 @@ internal sealed partial class Session
         if (_runner.IsPostgres && tag == "CREATE STREAM")
             Warn("A stream's query is in DuckDB's SQL, in which for example 7 / 2 is 3.5.");
 
-        _writesInRequest++;
+        _writesInRequest += _commands.IsInBlock ? 0 : 1;
         return tag;
+    }
+
+    private async Task<string> RunSessionCommandAsync(Statement statement, CancellationToken cancellationToken)
+    {
+        var hasWrites = _runner.Transaction.Staged is not null;
+        var tag = await _commands.RunAsync(statement, cancellationToken);
+        _writesInRequest += hasWrites && tag == "COMMIT" ? 1 : 0;
+        return tag;
+    }
+
+    private async Task<string> SkipIndexAsync(string table, CancellationToken cancellationToken)
+    {
+        await _runner.DescribeTableAsync(table, cancellationToken);
+        if (WantsNotices)
+            _writer.Notify(Absent.IndexNotice);
+
+        return "CREATE INDEX";
     }
 
     private async Task SendRowsAsync(Portal portal, int maxRows, CancellationToken cancellationToken)

@@ -2,11 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.PgWire;
 
-/// <summary>
-/// The statements that concern only the session: settings and transaction blocks. A block cannot write, so a rollback has only settings
-/// and portals to undo.
-/// </summary>
-internal sealed partial class SessionCommands(Settings settings, Prepared prepared, Action<string> warn)
+/// <summary>The statements that concern only the session: settings and transaction blocks.</summary>
+internal sealed partial class SessionCommands(Settings settings, Prepared prepared, StatementRunner runner, Action<string> warn)
 {
     private const int MaxLength = 1024;
     private const int MaxSavepoints = 10_000;
@@ -38,11 +35,17 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         if (settings.IsReadOnly)
             throw new PgException(SqlState.ReadOnly, "This session is read-only. Set default_transaction_read_only to off.");
 
-        if (IsInBlock)
+        if (settings["transaction_read_only"] == "on")
+            throw new PgException(SqlState.ReadOnly, "This transaction block is read-only. Begin one without READ ONLY.");
+
+        if (settings.IsRepeatable)
+            throw new PgException(SqlState.InTransaction, "A block with REPEATABLE READ cannot write. Use READ COMMITTED.");
+
+        if (IsInBlock && !runner.IsPostgres)
         {
             throw new PgException(
                 SqlState.InTransaction,
-                "A statement that writes cannot run in a transaction block, because ROLLBACK could not undo it. Turn on autocommit.");
+                $"A transaction block can write only in the database {Translator.Database}. Connect to that, or turn on autocommit.");
         }
     }
 
@@ -57,7 +60,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     };
 
     /// <summary>Runs a statement, and returns its command tag.</summary>
-    public string Run(Statement statement)
+    public async Task<string> RunAsync(Statement statement, CancellationToken cancellationToken)
     {
         var words = Words(statement);
         if (words is ["begin" or "start" or "commit" or "end" or "rollback" or "abort", "work" or "transaction", .. var rest])
@@ -66,18 +69,16 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         switch (words)
         {
             case ["begin" or "start", .. var modes]:
-                var isReadOnly = ReadModes(modes);
-                if (!IsInBlock)
-                    Mark(null);
-
-                SetReadOnly(isReadOnly);
+                Begin(modes);
                 return "BEGIN";
             case ["commit" or "end" or "rollback" or "abort"]:
-                return EndBlock(commits: words[0] is "commit" or "end" && !_hasFailed);
+                return await EndBlockAsync(commits: words[0] is "commit" or "end" && !_hasFailed, cancellationToken);
             case ["savepoint", var name]:
+                await runner.FlushAsync(cancellationToken);
                 Mark(IsInBlock ? name : throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction block."));
                 break;
             case ["release", _] or ["release", "savepoint", _]:
+                await runner.FlushAsync(cancellationToken);
                 DropMarks(FindMark(words[^1]));
                 break;
             case ["rollback", "to", _] or ["rollback", "to", "savepoint", _]:
@@ -86,8 +87,10 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
                 break;
             case ["set", "transaction", .. var modes]:
                 SetReadOnly(ReadModes(modes));
+                SetIsolation(modes, isLocal: IsInBlock);
                 break;
             case ["set", "session", "characteristics", "as", "transaction", .. var modes]:
+                SetIsolation(modes, isLocal: false);
                 settings.Set("default_transaction_read_only", ReadModes(modes) ?? settings.IsReadOnly ? "on" : "off", isLocal: false);
                 break;
             case [] or ["set", "session", "authorization", "default"] or ["unlisten", _] or ["discard", "plans" or "sequences" or "temp"]:
@@ -150,7 +153,25 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         ? words.Contains("only") ? true : words.Contains("write") ? false : null
         : throw new PgException(
             SqlState.NotSupported,
-            $"The transaction mode '{string.Join(' ', words)}' is not supported: each query reads the latest data. Use READ COMMITTED.");
+            $"The transaction mode '{string.Join(' ', words)}' is not supported. Use READ COMMITTED or REPEATABLE READ.");
+
+    private void Begin(string[] modes)
+    {
+        // A refused mode opens no block.
+        var isReadOnly = ReadModes(modes);
+        SetIsolation(modes, isLocal: true);
+        if (!IsInBlock)
+            Mark(null);
+
+        runner.Transaction.IsOpen = true;
+        SetReadOnly(isReadOnly);
+    }
+
+    private void SetIsolation(string[] modes, bool isLocal)
+    {
+        if (modes.Contains("isolation"))
+            settings.Set("transaction_isolation", modes.Contains("repeatable") ? "repeatable read" : "read committed", isLocal);
+    }
 
     private void SetReadOnly(bool? isReadOnly)
     {
@@ -178,6 +199,26 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         settings.Set(name, value is ["default"] ? null : string.Concat(value), isLocal);
     }
 
+    private async Task<string> EndBlockAsync(bool commits, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (commits)
+                await runner.CommitBlockAsync(cancellationToken);
+
+            return EndBlock(commits);
+        }
+        catch (PgException)
+        {
+            EndBlock(commits: false);
+            throw;
+        }
+        finally
+        {
+            await runner.Transaction.EndAsync();
+        }
+    }
+
     private string EndBlock(bool commits)
     {
         if (!commits && !IsInBlock)
@@ -196,8 +237,8 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         if (_marks.Count > MaxSavepoints)
             throw new PgException(SqlState.LimitExceeded, $"A transaction block can have {MaxSavepoints:N0} savepoints. Release some.");
 
-        var values = settings.Values;
-        _marks.Add((name, () => (settings.Values, _hasFailed) = (values, false)));
+        var (values, staged) = (settings.Values, runner.Transaction.Staged);
+        _marks.Add((name, () => (settings.Values, runner.Transaction.Staged, _hasFailed) = (values, staged, false)));
     }
 
     private int FindMark(string name) => _marks.FindLastIndex(mark => mark.Name == name) is >= 0 and var index
@@ -206,6 +247,6 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
 
     private void DropMarks(int from) => _marks.RemoveRange(from, _marks.Count - from);
 
-    [GeneratedRegex("^((isolation level read (un)?committed|read only|read write|(not )?deferrable)[ ,]*)*$")]
+    [GeneratedRegex("^((isolation level (read (un)?committed|repeatable read)|read only|read write|(not )?deferrable)[ ,]*)*$")]
     private static partial Regex Modes();
 }

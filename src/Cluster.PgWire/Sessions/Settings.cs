@@ -10,6 +10,7 @@ internal sealed partial class Settings
     private const int MaxValueLength = 256;
     private const string Boolean = "on|off|true|false";
     private const string Isolation = "read (un)?committed";
+    private const string Repeatable = "repeatable read";
 
     private static readonly Dictionary<string, Setting> Known = new Setting[]
     {
@@ -31,23 +32,25 @@ internal sealed partial class Settings
         new("lc_ctype", "C.UTF-8"),
         new("max_identifier_length", "63"),
         new("max_index_keys", "32"),
-        new("search_path", "public", """("?(\$user|pg_catalog)"?, ?)*"?public"?(, ?"?(\$user|pg_catalog|public)"?)*"""),
+        new("search_path", "public", """pg_catalog|("?(\$user|pg_catalog)"?, ?)*"?public"?(, ?"?(\$user|pg_catalog|public)"?)*"""),
         new("server_encoding", "UTF8", IsReported: true),
         new("server_version", "14.0", IsReported: true),
         new("server_version_num", "140000"),
         new("standard_conforming_strings", "on", IsReported: true),
         new("statement_timeout", "0", "[0-9]{1,9}( ?ms)?|[0-9]{1,4} ?(s|min)|[0-9]{1,2} ?h", Advice: "a time such as 500ms, 30s or 5min"),
         new("TimeZone", "UTC", @"(etc/)?(utc|gmt)|[-+]?00?(:00)?", IsReported: true),
-        new("transaction_isolation", "read committed", Isolation),
+        new("transaction_isolation", "read committed", $"{Isolation}|{Repeatable}", Advice: $"read committed or {Repeatable}"),
         new("transaction_read_only", "off", Boolean, Advice: "on or off"),
     }.ToDictionary(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
 
     private readonly Dictionary<string, string> _reported = [];
     private readonly ImmutableDictionary<string, string> _initial;
+    private readonly bool _isPostgres;
 
     /// <summary>Applies the parameters of a startup message.</summary>
     public Settings(IReadOnlyDictionary<string, string> startup, Action<string> warn)
     {
+        _isPostgres = startup.GetValueOrDefault("database") == Translator.Database;
         _initial = Known.Values.ToImmutableDictionary(setting => setting.Name, setting => setting.Default);
         ResetAll();
         var options = Option().Matches(startup.GetValueOrDefault("options", "")).Select(option =>
@@ -68,6 +71,8 @@ internal sealed partial class Settings
     public (ImmutableDictionary<string, string> Current, ImmutableDictionary<string, string> Lasting) Values { get; set; }
 
     public bool IsReadOnly => this["default_transaction_read_only"] == "on";
+
+    public bool IsRepeatable => this["transaction_isolation"] == Repeatable;
 
     public TimeSpan StatementTimeout
     {
@@ -100,6 +105,9 @@ internal sealed partial class Settings
         if (setting.Name == "transaction_read_only" && !isLocal)
             throw new PgException(SqlState.NotSupported, "Use SET TRANSACTION, or set default_transaction_read_only for the session.");
 
+        if (value.Equals(Repeatable, StringComparison.OrdinalIgnoreCase) && setting.Name == "transaction_isolation")
+            CheckRepeatable(isLocal);
+
         value = setting.Advice is null ? setting.Default
             : setting.Name == "application_name" ? value
             : value.ToLowerInvariant() switch { "true" => "on", "false" => "off", var other => other };
@@ -115,6 +123,16 @@ internal sealed partial class Settings
         {
             if (Known[name].IsReported && _reported.GetValueOrDefault(name) != value)
                 writer.Begin('S').String(name).String(_reported[name] = value).End();
+        }
+    }
+
+    /// <summary>Only a translation names all its tables, so that they can get a version.</summary>
+    private void CheckRepeatable(bool isLocal)
+    {
+        if (!isLocal || !_isPostgres)
+        {
+            throw new PgException(
+                SqlState.NotSupported, $"Ask for REPEATABLE READ with BEGIN or SET TRANSACTION, in the database {Translator.Database}.");
         }
     }
 

@@ -14,6 +14,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     /// <summary>Whether statements have PostgreSQL's meaning, and not DuckDB's.</summary>
     public bool IsPostgres { get; } = login.Startup.GetValueOrDefault("database") == Translator.Database;
 
+    public Transaction Transaction { get; } = new(backend, settings, warn);
+
     public bool Writes(Statement statement) => backend.Writes(statement.Text);
 
     /// <summary>Cancels the client's current request. Any thread may call this.</summary>
@@ -98,12 +100,16 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         RunAsync(async stop =>
         {
             if (await TranslateAsync(statement, values, stop) is { } translation)
-                return await SendAsync(new(translation.Sql, []), null, warns: true, stop, translation.Columns);
+            {
+                var sql = await Transaction.ReadAsync(translation.Sql, stop);
+                return await SendAsync(new(sql, []), null, warns: true, stop, translation.Columns);
+            }
 
+            await Transaction.CheckUntranslatedAsync(statement, stop);
             return await AskAsync(statement, await TypeAsync(statement, values, stop), describes: false, stop);
         }, cancellationToken);
 
-    /// <summary>Runs and commits a statement that writes, and returns its command tag.</summary>
+    /// <summary>Commits a statement that writes, or stages it in a transaction block. Returns its command tag.</summary>
     public Task<string> WriteAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
@@ -111,7 +117,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             var sql = translation is null
                 ? new BoundSql(CatalogQuery.Rewrite(statement) ?? statement.Text, await TypeAsync(statement, values, stop))
                 : new(translation.Sql, []);
-            return await CommitAsync(sql, translation is null ? statement : null, stop) switch
+            return await ApplyAsync(sql, translation is null ? statement : null, stop) switch
             {
                 ("INSERT", var rows) => $"INSERT 0 {rows}",
                 (("COPY" or "UPDATE" or "DELETE" or "MERGE") and var command, var rows) => $"{command} {rows}",
@@ -126,9 +132,22 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         async stop =>
         {
             load.Convert(stop);
-            return (await backend.WithFileAsync(load.Rows, path => CommitAsync(new(load.Insert(path), []), null, stop), stop)).Rows;
+            return (await backend.WithFileAsync(load.Rows, path => ApplyAsync(new(load.Insert(path), []), null, stop), stop)).Rows;
         },
         cancellationToken);
+
+    /// <summary>Checks the rows that the block has inserted, so that an error in them arrives on the right side of a savepoint.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken) => Transaction.Staged is not { Values.IsEmpty: false }
+        ? Task.CompletedTask
+        : RunAsync(stop => LocateErrorAsync(Transaction.FlushAsync(stop), null, null), cancellationToken);
+
+    /// <summary>Commits the writes of the transaction block, if it has any.</summary>
+    public Task CommitBlockAsync(CancellationToken cancellationToken) => Transaction.Staged?.Commit is { } sql
+        ? RunAsync(stop => CommitAsync(new(sql, []), null, stop), cancellationToken)
+        : Task.CompletedTask;
+
+    private Task<(string Command, long? Rows)> ApplyAsync(BoundSql sql, Statement? statement, CancellationToken stop) =>
+        Transaction.IsOpen ? LocateErrorAsync(Transaction.StageAsync(sql.Text, stop), sql, null) : CommitAsync(sql, statement, stop);
 
     private async Task<(string Command, long? Rows)> CommitAsync(BoundSql sql, Statement? statement, CancellationToken stop)
     {
@@ -149,6 +168,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private async Task<Translation?> TranslateAsync(
         Statement statement, List<Parameter>? values, CancellationToken stop, bool always = false)
     {
+        Transaction.CheckCanRun();
         var sources = new Dictionary<string, List<(string Name, string Type)>>();
         var views = new Dictionary<string, string>();
         while (IsPostgres || always)
@@ -176,6 +196,10 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 statement.Declare([]);
                 break;
             }
+            catch (PgException e) when (Absent.Explain(statement, e) is { } better)
+            {
+                throw better;
+            }
         }
 
         return null;
@@ -196,7 +220,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     }
 
     private async Task<List<(string Name, string Type)>> LookUpAsync(string source, CancellationToken stop) =>
-        [.. (await SendAsync(new($"DESCRIBE FROM {source}", []), null, warns: false, stop)).Rows.Select(row => ($"{row[0]}", $"{row[1]}"))];
+        Transaction.ColumnsOf(source) ?? await LocateErrorAsync(Transaction.DescribeAsync($"FROM {source}", stop), null, null);
 
     /// <summary>Prepares parameters for DuckDB's SQL. Some may have got a type since they were bound.</summary>
     private Task<List<Parameter>> TypeAsync(Statement statement, List<Parameter> values, CancellationToken stop) =>
@@ -219,7 +243,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         var (before, after) = statement.Keyword == "summarize" ? ("FROM (", ")") : ("", "");
         var sql = new BoundSql(catalog ?? statement.Text, values, describes ? $"DESCRIBE {before}" : before, after);
         if (catalog is not null)
-            await CatalogData.AddAsync(sql, backend, login, settings, warn, stop);
+            await CatalogData.AddAsync(sql, Transaction, login, settings, warn, stop);
 
         var result = await SendAsync(sql, catalog is null ? statement : null, warns: !describes, stop);
         return result with { Columns = CatalogQuery.Adapt(statement, result.Columns, IsPostgres) };
@@ -242,7 +266,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     }
 
     /// <summary>Replaces the excerpt of the edited text in an error by a position in the client's text.</summary>
-    private static async Task<T> LocateErrorAsync<T>(Task<T> run, BoundSql sql, Statement? statement)
+    private static async Task<T> LocateErrorAsync<T>(Task<T> run, BoundSql? sql, Statement? statement)
     {
         try
         {
@@ -250,7 +274,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         }
         catch (PgException e) when (e.Position is { } index)
         {
-            throw new PgException(e.State, Excerpt().Replace(e.Message, ""), statement?.PositionOf(sql.OriginalIndex(index)));
+            throw new PgException(e.State, Excerpt().Replace(e.Message, ""), statement?.PositionOf(sql!.OriginalIndex(index)));
         }
     }
 

@@ -51,6 +51,10 @@ internal sealed class FakeBackend : IPgBackend
 
     public Task<T> WithFileAsync<T>(Stream content, Func<string, Task<T>> use, CancellationToken cancellationToken) => use("rows.csv");
 
+    public string NewFile(string extension) => $"rows{extension}";
+
+    public Task DeleteFileAsync(string path) => Task.CompletedTask;
+
     public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<CatalogTable>>([]);
 }

@@ -86,8 +86,8 @@ internal static class StatementParser
         location ??= reader.Take("LOCATION") ? reader.Text() : null;
         if (reader.Take("AS"))
         {
-            return types.TrueForAll(type => type.Length == 0) && notNull.Count == 0
-                ? new CreateTable(name, ifExists, location, Rest(reader), output)
+            return types.TrueForAll(type => type.Length == 0)
+                ? new CreateTable(name, ifExists, location, Rest(reader), output) { NotNull = notNull }
                 : throw reader.Error("With AS, the query decides the types. List only the names of the columns, and cast in the query.");
         }
 

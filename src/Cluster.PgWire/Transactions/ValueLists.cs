@@ -1,0 +1,35 @@
+using System.Text.Json;
+
+namespace Cluster.PgWire;
+
+/// <summary>
+/// Writes rows of expressions as a query. DuckDB plans each expression of VALUES by itself, which is slow for many rows. So the constants
+/// travel as one JSON string, and each column has one expression for each form in which they occur.
+/// </summary>
+internal static class ValueLists
+{
+    public static string Query(StagedTable table)
+    {
+        var forms = table.Columns.ConvertAll(_ => new Dictionary<string, int>());
+        var cells = table.Values.Select(row => row.SelectMany((value, i) =>
+        {
+            var (form, constant) = Split(value, $"_row[{(2 * i) + 2}]");
+            forms[i].TryAdd(form, forms[i].Count);
+            return new[] { $"{forms[i][form]}", constant };
+        }));
+        var json = Term.Quote(JsonSerializer.Serialize(cells));
+        var columns = table.Columns.Select((column, i) => $"CASE _row[{(2 * i) + 1}] "
+            + string.Concat(forms[i].Select(form => $"WHEN '{form.Value}' THEN CAST({form.Key} AS {column.Type}) "))
+            + $"END AS {Term.Identifier(column.Name)}");
+        return $"""SELECT {string.Join(", ", columns)} FROM (SELECT unnest(from_json({json}, '[["VARCHAR"]]')) AS _row) _values""";
+    }
+
+    /// <summary>Replaces a string that stands alone or is cast, and returns it. Anywhere else, DuckDB may need a literal.</summary>
+    private static (string Form, string Constant) Split(string value, string replacement)
+    {
+        var tokens = Token.Of(value).ToList();
+        var at = tokens.FindIndex(token => token.Text is ['\'', ..] or "select");
+        var isFree = tokens.At(at) is ['\'', ..] && (tokens.Count == 1 || (tokens.At(at - 1), tokens.At(at + 1)) is ("(", "as"));
+        return isFree ? (value[..tokens[at].Start] + replacement + value[tokens[at].End..], tokens[at].Value) : (value, "");
+    }
+}
