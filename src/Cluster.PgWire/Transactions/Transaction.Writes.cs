@@ -183,6 +183,8 @@ internal sealed partial class Transaction
         var condition = reader.Take("where") ? await ReadAsync(reader.SkipTo(), stop)
             : reader.Next is "" ? "true"
             : throw NotInBlock("In a transaction block, UPDATE cannot have FROM, nor DELETE have USING. A subquery can replace them");
+        if (Token.Of(condition).Any(token => token.Text == "random"))
+            throw NotInBlock("A transaction block tests a condition again at COMMIT, so the condition cannot have random()");
 
         // The condition is evaluated once for each row. Origin 0 is a new row that stays, 1 one that changes, and 2 a stored one.
         var (file, _) = await WriteFileAsync(

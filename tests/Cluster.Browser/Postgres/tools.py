@@ -99,6 +99,7 @@ def check_isolation():
     refuses("25001", "only one table", "begin", insert, "delete from goods")
     refuses("25001", "would not see", "begin", insert, "select count(*) from staged_view")
     refuses("25001", "would not see", "begin", insert, "select count(*) from pg_class, staged")
+    refuses("25001", "random()", "begin", "delete from staged where random() < 0.5")
     refuses("25001", "MERGE", "begin", "merge into staged using goods g on g.id = staged.id when matched then delete")
     refuses("22000", "NOT NULL", "begin", "drop table staged", "create table staged (a int not null)", "insert into staged values (null)",
             "commit")
