@@ -13,9 +13,12 @@ internal sealed class TableInputs(DeltaTables logs)
 
     public bool IsEmpty => _uses.Count == 0;
 
-    /// <summary>The tables whose newest rows are read. The table that a statement changes is not among them.</summary>
+    /// <summary>
+    /// The tables whose rows are read, except the one that a statement changes. A read of a version counts too, because REPEATABLE READ
+    /// names the newest one.
+    /// </summary>
     public IEnumerable<(string Name, TableSnapshot Table)> Current => _uses
-        .Where(use => use.Use is { At: null, IsDescribed: false } && use.Table != Target?.Table)
+        .Where(use => !use.Use.IsDescribed && use.Table != Target?.Table).OrderBy(use => use.Use.At is not null)
         .Select(use => (Name: use.Name.Split('@')[0], use.Table)).DistinctBy(use => use.Name);
 
     public ChangeTarget? Target { get; set; }

@@ -98,6 +98,8 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
 
         await Sql.RunAsync($"ALTER STREAM {Name} STOP");
         await WarnsAsync("rentals", "is stopped");
+        var stopped = (await Silos.Client.Tables.ListAsync(Token)).Single(table => table.Name == "rentals").Version;
+        await WarnsAsync($"rentals AT (VERSION => {stopped})", "is stopped");
         await ExecuteAsync("SELECT pg_terminate_backend(active_pid, 60000) FROM pg_replication_slots");
         await ExecuteAsync("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots; DELETE FROM rentals WHERE id <= 10");
         await Sql.RunAsync($"ALTER STREAM {Name} START");
