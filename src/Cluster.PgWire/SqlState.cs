@@ -8,7 +8,9 @@ internal static class SqlState
     public const string NotSupported = "0A000";
     public const string OutOfRange = "22003";
     public const string InvalidTime = "22007";
+    public const string InvalidPattern = "2201B";
     public const string InvalidCharacter = "22021";
+    public const string InvalidArgument = "22023";
     public const string InvalidText = "22P02";
     public const string InvalidBinary = "22P03";
     public const string BadCopyFormat = "22P04";
@@ -29,6 +31,7 @@ internal static class SqlState
     public const string AmbiguousColumn = "42702";
     public const string UnknownColumn = "42703";
     public const string UnknownSetting = "42704";
+    public const string UnknownObject = UnknownSetting;
     public const string TypeMismatch = "42804";
     public const string WrongKind = "42809";
     public const string UnknownFunction = "42883";
@@ -38,6 +41,7 @@ internal static class SqlState
     public const string DuplicateStatement = "42P05";
     public const string DuplicateTable = "42P07";
     public const string UnclearType = "42P18";
+    public const string WrongWindow = "42P20";
     public const string OutOfMemory = "53200";
     public const string TooManyConnections = "53300";
     public const string LimitExceeded = "54000";

@@ -11,6 +11,7 @@ internal static class Casts
     private const string Day = "[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}";
     private const string Time = @"[0-9]{1,2}:[0-9]{2}(?::[0-9]{2}(?:\.[0-9]{1,6}0*)?)?";
     private const string Offset = "(?:Z| ?[-+][0-9]{2}(?::?[0-9]{2})?)";
+    private const string Minutes = "([ T][0-9]+:[0-9]+)([-+Z])";
     private const string Span = @"(?i:-?[0-9]+ *(?:year|mon|month|week|day|hour|min|minute|millisecond|microsecond)s?"
         + @"|-?[0-9]+(?:\.[0-9]{1,6})? *(?:sec|second)s?|-?[0-9]+[dhms])";
 
@@ -55,7 +56,12 @@ internal static class Casts
         var scale = converted.Max(value => value.Scale);
         var isPadded = converted.Exists(value => value.IsPadded || (value.Scale != scale && !value.IsNull));
         return (type.Element ?? type) != PgType.Numeric ? converted : converted.ConvertAll(value =>
-            Native(value with { Scale = scale }, type) with { Scale = scale, IsPadded = isPadded });
+            Native(value with { Scale = scale }, type) with
+            {
+                Scale = scale,
+                IsPadded = isPadded,
+                Spelling = isPadded && type == PgType.Numeric ? value.Spelling ?? Numerics.TextOf(value) : null,
+            });
     }
 
     /// <summary>Converts the operands of a comparison. Integers stay as they are, so that a filter can skip files.</summary>
@@ -105,11 +111,12 @@ internal static class Casts
                     + $"THEN error('Conversion Error: \"' || {value.Sql} || '\" {Misspelled(type, example)}') END",
                 type),
             ("float4" or "float8", "numeric") => Numerics.OfText(Numerics.Compute("round " + value.TypeName, Numerics.TextOf(value))),
-            ("float4" or "float8" or "numeric", "text") => new(Numerics.Compute(value.TypeName, Numerics.TextOf(value)), type),
+            ("float4" or "float8" or "numeric", "text") =>
+                new(Numerics.Compute(value.TypeName, value.Spelling ?? Numerics.TextOf(value)), type),
 
             // DuckDB's direct conversion can be off in the last bit.
-            ("numeric", "float4" or "float8") =>
-                new($"CAST(ltrim({Numerics.TextOf(value with { IsPadded = false })}, '~') AS {type.DuckName})", type),
+            ("numeric", "float4" or "float8") when $"ltrim({Numerics.TextOf(value with { IsPadded = false })}, '~')" is var digits =>
+                new($"CAST({(value.Exact is null ? digits : Numerics.Compute("numeric", digits))} AS {type.DuckName})", type),
             ("timestamptz", "time") => Native(Native(value, PgType.Named("timestamp")!), type),
             ("numeric", _) when IsInteger(type) => Native(Numerics.Round("round", value, 0), type),
 
@@ -175,6 +182,10 @@ internal static class Casts
     private static Term Read(string text, PgType type) => type.Name switch
     {
         "numeric" => Numerics.OfText(text),
+
+        // Before an offset, DuckDB needs seconds and no space. Other constants stay plain, so that a filter can skip files.
+        "timestamptz" when text[0] != '\'' || Regex.IsMatch(text, $"{Minutes}| [-+]") => new(
+            $@"CAST(regexp_replace(regexp_replace({text}, ' ([-+])', '\1'), '{Minutes}', '\1:00\2') AS {type.DuckName})", type),
         "bytea" => new($"from_hex({text})", type),
         _ => new($"CAST({text} AS {type.DuckName})", type),
     };

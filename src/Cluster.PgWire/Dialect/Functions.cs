@@ -4,11 +4,17 @@ using System.Text.RegularExpressions;
 namespace Cluster.PgWire;
 
 /// <summary>The text around the arguments of an aggregate or window function.</summary>
-internal sealed record CallClauses(string Before = "(", string After = ")");
+internal sealed record CallClauses(string Before = "(", string After = ")")
+{
+    public bool IsDistinct => Before != "(";
+}
 
 /// <summary>Chooses among the entries of <c>functions.sql</c> by PostgreSQL's rules for overloads.</summary>
 internal static partial class Functions
 {
+    /// <summary>The capitals tell the call that multiplies a result's rows from the one in FROM.</summary>
+    public const string Unnest = "UNNEST";
+
     private static readonly ILookup<string, Overload> Overloads = Read();
 
     public static Term Call(string name, List<Term> arguments, CallClauses? clauses = null)
@@ -18,9 +24,23 @@ internal static partial class Functions
         {
             ("avg", [{ TypeName: "int2" or "int4" or "int8" or "numeric" }]) => Numerics.Apply(
                 "/", Call("sum", [Casts.Convert(arguments[0], PgType.Numeric)], clauses), Call("count", arguments, clauses)),
+            ("avg", [{ TypeName: "interval" }]) => Call("/", [Call("sum", arguments, clauses), Call("count", arguments, clauses)]),
+            ("sum", [{ TypeName: "interval" }]) when clauses.IsDistinct => throw Translator.Refusal("DISTINCT in a sum of intervals"),
+            ("percentile_cont" or "percentile_disc", [{ Items: [_, ..] fractions }, var value]) =>
+                Statistics.Percentiles(name, fractions, value, clauses),
+
+            // DuckDB's string_agg cannot sort distinct values whose expression may raise an error.
+            ("string_agg", [{ TypeName: "text" } text, { IsConstant: true, TypeName: "text" or "unknown" } glue]) when clauses.IsDistinct =>
+                new($"array_to_string({Call("array_agg", [text], clauses).Sql}, concat({glue.Sql}))", PgType.Text),
             _ when clauses != new CallClauses() => Resolve(name, arguments, clauses),
-            ("coalesce" or "greatest" or "least", [_, ..]) when Casts.Unify(arguments) is var all =>
-                name != "coalesce" && Intervals.AreIn(all[0]) ? Intervals.Extreme(name, all) : all[0].Like($"{name}({Term.List(all)})"),
+            ("grouping", [_, ..]) => new($"CAST(grouping({Term.List(arguments)}) AS INTEGER)", PgType.Int4),
+            ("unnest", [{ Type.Element: { } element } array]) => array.Like($"{Unnest}({array.Sql})") with { Type = element },
+            ("regexp_split_to_table", _) => Call("unnest", [Call("regexp_split_to_array", arguments)]),
+            ("array_to_string", [{ Type.Element: not null } array, var separator]) => Resolve(name, [Outputs(array), separator], clauses),
+            ("format", [var format, .. var values]) => Texts.Format(Casts.Implicit(format, PgType.Text), values),
+            ("coalesce", [_, ..]) => Numerics.Choice(Casts.Unify(arguments), all => $"coalesce({string.Join(", ", all)})"),
+            ("greatest" or "least", [_, ..]) when Casts.Unify(arguments) is var all =>
+                Intervals.AreIn(all[0]) ? Intervals.Extreme(name, all) : all[0].Like($"{name}({Term.List(all)})"),
             ("array_position", [{ TypeName: "_interval" } array, var item]) =>
                 Resolve(name, [Intervals.Key(array), Intervals.Key(Casts.Implicit(item, array.Type!.Element!))], clauses),
             ("nullif", [var value, var other]) => NullIf(value, other),
@@ -43,6 +63,10 @@ internal static partial class Functions
 
     private static string Output(Term value) =>
         value.Type == PgType.Bool ? $"left({value.Sql}::VARCHAR, 1)" : Casts.Convert(value, PgType.Text).Sql;
+
+    private static Term Outputs(Term array) => new(
+        $"list_transform({array.Sql}, lambda item: {Output(array.Like("item") with { Type = array.Type!.Element })})",
+        PgType.Text.ToArray());
 
     /// <summary>The result has the type that the comparison gives the first value. Most families compare without converting it.</summary>
     private static Term NullIf(Term value, Term other)
@@ -90,7 +114,7 @@ internal static partial class Functions
         if (chosen.Sql.StartsWith("CODE", StringComparison.Ordinal))
         {
             var isNull = chosen.Sql == "CODE" && values.Exists(value => value.IsNull);
-            return isNull ? result.Like($"CAST(NULL AS {result.DuckType})") : InCode(name, values, result.Type!, clauses);
+            return isNull ? result.Like($"CAST(NULL AS {result.DuckType})") : InCode(name, values, result, clauses);
         }
 
         var sql = Placeholder().Replace(chosen.Sql, place => place.Value switch
@@ -104,11 +128,23 @@ internal static partial class Functions
         return result.Like($"CAST({sql} AS {result.DuckType})");
     }
 
-    private static Term InCode(string name, List<Term> values, PgType type, CallClauses clauses) => name switch
+    private static Term InCode(string name, List<Term> values, Term result, CallClauses clauses)
     {
-        "to_char" => TimeFormats.Print(values[0], values[1].Constant("format")),
-        _ => TimeFormats.Parse(values[0], values[1].Constant("format"), type),
-    };
+        return name switch
+        {
+            "to_char" when Casts.IsImplicit(values[0].Type, PgType.Float8) =>
+                As(Texts.PrintNumber(values[0], values[1].Constant("format"))),
+            "to_char" => TimeFormats.Print(values[0], values[1].Constant("format")),
+            "to_date" or "to_timestamp" => TimeFormats.Parse(values[0], values[1].Constant("format"), result.Type!),
+            "initcap" => As(Texts.Capitalize(values[0])),
+            "percentile_cont" or "percentile_disc" => Statistics.Percentile(name, values[0], values[1], clauses),
+            _ when !ReadsRows(name) => As(Texts.Search(name, values)),
+            _ when clauses.IsDistinct => throw Translator.Refusal($"DISTINCT in {name} of integers or numerics. Cast them to float8"),
+            _ => Statistics.Spread(name, values[0], clauses),
+        };
+
+        Term As(string sql) => result.Like($"CAST({sql} AS {result.DuckType})");
+    }
 
     private static List<Term> Convert(string[] types, List<Term> arguments)
     {

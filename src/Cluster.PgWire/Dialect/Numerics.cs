@@ -16,6 +16,13 @@ internal static class Numerics
     /// <summary>The argument for <see cref="Compute"/>. A tilde marks a number whose trailing zeros mean nothing.</summary>
     public static string TextOf(Term number) => number.Exact ?? $"({(number.IsPadded ? "'~' || " : "")}CAST({number.Sql} AS VARCHAR))";
 
+    /// <summary>Builds an expression that returns one of some values of one type, as CASE does.</summary>
+    public static Term Choice(List<Term> values, Func<List<string>, string> choose) =>
+        values[0].Like(choose(values.ConvertAll(value => value.Sql))) with
+        {
+            Spelling = values[0].Spelling is null ? null : choose(values.ConvertAll(value => value.Spelling!)),
+        };
+
     public static Term OfText(string exact) =>
         Of(Compute("fit", exact, $"'{ComputedScale}'"), ComputedScale) with { Exact = exact, IsPadded = true };
 

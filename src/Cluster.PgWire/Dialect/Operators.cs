@@ -1,9 +1,7 @@
-using System.Text.RegularExpressions;
-
 namespace Cluster.PgWire;
 
 /// <summary>PostgreSQL's binary operators.</summary>
-internal static partial class Operators
+internal static class Operators
 {
     public static Term Apply(string symbol, Term left, Term right) => symbol switch
     {
@@ -70,27 +68,6 @@ internal static partial class Operators
             : left.Like($"({left.Sql} {symbol} {operand})");
     }
 
-    private static Term Match(Term value, Term pattern, bool ignoresCase)
-    {
-        if (pattern.IsNull)
-            return Apply("=", value, pattern);
-
-        if (pattern.Text is null || CommonPattern().Match(pattern.Text) is not { Success: true, Groups: var parts })
-            throw Translator.Refusal(@"a regular expression that is computed, or has a look-around, a back reference or a class like \w");
-
-        // With the option p, which EF Core sends, neither a dot nor a negated set matches a line break.
-        var (options, body) = (parts["options"].Value, parts["body"].Value);
-        body = !options.Contains('p') ? $"(?s){body}" : Set().Replace(body, set => set.Value is ['[', '^', .. var members]
-            ? $@"[^\n{(members[0] == '-' ? @"\" : "")}{members}"
-            : set.Value);
-        return Term.Condition($"regexp_matches({value.Sql}, {Term.Quote(ignoresCase || options.Contains('i') ? $"(?i){body}" : body)})");
-    }
-
-    /// <summary>The regular expressions that mean the same in both engines.</summary>
-    [GeneratedRegex(@"^(\(\?(?<options>[ip]+)\))?(?<body>(?>\\[dnrt!-/:-@\[-`{-~ ]|\[\^?(?>\\[dnrt!-/:-@\[-`{-~ ]|[^\\\[\]])+(?<!\[\^)\]"
-        + @"|\((\?:|(?!\?))|\{[0-9]{1,2}(,[0-9]{0,2})?\}|[^\\\[({])*)\z")]
-    private static partial Regex CommonPattern();
-
-    [GeneratedRegex(@"\\.|\[(\\.|[^\]])+\]")]
-    private static partial Regex Set();
+    private static Term Match(Term value, Term pattern, bool ignoresCase) =>
+        pattern.IsNull ? Apply("=", value, pattern) : Texts.Matches(value, new(pattern.Constant("regular expression"), ignoresCase));
 }

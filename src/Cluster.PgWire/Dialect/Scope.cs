@@ -25,6 +25,9 @@ internal sealed class Scope(Scope? outer)
     /// <summary>The queries of WITH, each with its translated name in place of its text.</summary>
     public Dictionary<string, Rows> Queries { get; } = [];
 
+    /// <summary>The places in the statement at which WINDOW defines names.</summary>
+    public Dictionary<string, int> Windows { get; } = [];
+
     /// <summary>The keys of GROUP BY that are intervals. Their lengths form the groups, so each needs an aggregate.</summary>
     public HashSet<string> GroupedIntervals { get; set; } = [];
 

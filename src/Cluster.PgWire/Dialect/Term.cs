@@ -24,6 +24,9 @@ internal sealed record Term(string Sql, PgType? Type)
     /// <summary>An expression for PostgreSQL's text of a numeric that may not fit <see cref="Scale"/>.</summary>
     public string? Exact { get; init; }
 
+    /// <summary>An expression for the text of a padded numeric that is one of several values, each with its own scale.</summary>
+    public string? Spelling { get; init; }
+
     /// <summary>The elements of an array, if the statement lists them.</summary>
     public IReadOnlyList<Term>? Items { get; init; }
 

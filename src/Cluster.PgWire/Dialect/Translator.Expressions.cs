@@ -132,6 +132,35 @@ internal sealed partial class Translator
         return Term.Condition($"{value.Sql} {symbol} {quantifier} ({rows.Sql})");
     }
 
+    /// <summary>Reads the comparison after a list of values in parentheses.</summary>
+    private Term CompareRow(List<Term> row)
+    {
+        if (_reader.TakeAny("=", "<>", "!=") is { } symbol)
+            return Negated(Term.Condition(Other()), symbol != "=");
+
+        var negates = _reader.Take("not");
+        var test = _reader.Take("in")
+            ? _reader.InParentheses(() => SeesQuery ? In(Query()) : string.Join(" OR ", _reader.List(Other)))
+            : throw Refusal("a row of values, except before =, <> and IN");
+        return Negated(Term.Condition(test), negates);
+
+        string Other() => Equal(_reader.InParentheses(() => _reader.List(Expression)));
+
+        string Equal(List<Term> other) => other.Count == row.Count
+            ? string.Join(" AND ", row.Zip(other, (left, right) => Counted(Operators.Apply("=", left, right)).Repeated()))
+            : throw WrongCount();
+
+        // DuckDB's IN has other rules for NULL. Only rows that have one take part in the two joins that cannot use a hash table.
+        string In(Rows rows)
+        {
+            var columns = rows.As("_r").ConvertAll(Casts.Typed);
+            var (exists, equal) = ($"EXISTS (SELECT 1 FROM ({new Term(rows.Sql, null).Repeated()}) _r WHERE", Equal(columns));
+            var unknown = ((List<Term>[])[row, columns]).Select(side =>
+                $"{exists} ({string.Join(" OR ", side.Select(value => $"{value.Sql} IS NULL"))}) AND ({equal}) IS NULL)");
+            return $"CASE WHEN {exists} {equal}) THEN true WHEN {string.Join(" OR ", unknown)} THEN NULL ELSE false END";
+        }
+    }
+
     private Rows OneColumn() => Query() is { Columns.Count: 1 } rows
         ? rows
         : throw new PgException(SqlState.SyntaxError, "This subquery must return one column.");

@@ -102,23 +102,24 @@ internal sealed partial class Translator
         if (distinct == "distinct" && _reader.Take("on"))
             (on, _) = (_reader.Position, _reader.InParentheses(() => _reader.SkipTo()));
 
+        FindWindows();
         var start = _reader.Position;
         var (items, from) = BeforeFrom(SelectList);
         var where = Clause("where");
-        var keys = _reader.Take("group", "by") ? _reader.List(() => OutputKey(items, prefersInput: true)) : [];
-        _scope.GroupedIntervals = [.. keys.Where(Intervals.AreIn).Select(key => key.Sql)];
+        var groups = GroupBy(items);
         items = _scope.GroupedIntervals.Count > 0 ? ReadAt(start, SelectList) : items;
         var unique = on > 0 ? ReadAt(on, () => _reader.InParentheses(() => _reader.List(() => OutputKey(items, prefersInput: false))))
             : distinct == "distinct" && items.Exists(Intervals.AreIn) ? [.. items.Select((_, i) => KeyAt(items, i + 1))]
             : [];
         distinct += unique.Count > 0 ? $" ON ({Term.List(unique.Select(Intervals.Key))})" : "";
-        var groups = keys.Count > 0 ? $" GROUP BY {Term.List(keys.Select(Intervals.Key))}" : "";
-        return new($"SELECT {distinct} {Items(items)}{from}{where}{groups}{Clause("having")}", items);
+        var having = Clause("having");
+        WindowClause(_ => WindowDefinition(_reader.Position));
+        return new($"SELECT {distinct} {Items(items)}{from}{where}{groups}{having}", items);
 
         List<Term> SelectList() => [.. _reader.List(Item).SelectMany(item => item)];
     }
 
-    /// <summary>Reads an earlier part of the statement, and returns to the present place.</summary>
+    /// <summary>Reads another part of the statement, and returns to the present place.</summary>
     private T ReadAt<T>(int position, Func<T> read)
     {
         (position, _reader.Position) = (_reader.Position, position);
@@ -159,7 +160,7 @@ internal sealed partial class Translator
     private string Key() => Intervals.Key(KeyValue()).Sql;
 
     private Term KeyValue() =>
-        Casts.Typed(Expression()) is var key && key.IsConstant ? key.Like($"CAST({key.Sql} AS {key.DuckType})") : key;
+        Casts.Typed(Expression()) is var key && key.IsConstant ? key with { Sql = $"CAST({key.Sql} AS {key.DuckType})" } : key;
 
     /// <summary>Reads a key of ORDER BY or GROUP BY, which can be the number or the name of a result's column.</summary>
     private Term OutputKey(List<Term> columns, bool prefersInput)

@@ -19,7 +19,9 @@ internal sealed partial class Translator
             (var token, _) when DialectReader.IsString(token) => Term.Untyped(_reader.String()),
             (['$', ..], _) => Placeholder(),
             ("true" or "false", _) => Casts.Convert(Term.Untyped(_reader.Read()), PgType.Bool),
-            ("(", _) => _reader.InParentheses(() => SeesQuery ? Scalar() : Expression()),
+            ("(", _) => _reader.InParentheses(() => SeesQuery ? [Scalar()] : _reader.List(Expression)) is var row && row is [var only]
+                ? only
+                : CompareRow(row),
             _ when _reader.Take("null") => Term.Untyped(null),
             _ when _reader.Take("case") => Case(),
             _ when _reader.Take("array", "[") => ArrayItems().Named("array"),
@@ -84,8 +86,8 @@ internal sealed partial class Translator
         var otherwise = _reader.Take("else") ? Expression() : Term.Untyped(null);
         _reader.Expect("end");
         results = Casts.Unify([.. results, otherwise]);
-        var cases = string.Concat(tests.Zip(results, (test, result) => $"WHEN {test} THEN {result.Sql} "));
-        var value = results[0].Like($"CASE {cases}ELSE {results[^1].Sql} END");
+        var value = Numerics.Choice(
+            results, all => $"CASE {string.Concat(tests.Zip(all, (test, result) => $"WHEN {test} THEN {result} "))}ELSE {all[^1]} END");
         return otherwise.HasOwnName ? value.Named(otherwise.Name) : value with { Name = "case" };
     }
 
@@ -109,10 +111,28 @@ internal sealed partial class Translator
             ? $" ORDER BY {arguments[0].Sql}"
             : OrderBy(Key);
         _reader.Expect(")");
+        var isOrderedSet = name is "percentile_cont" or "percentile_disc" or "mode";
+        if (isOrderedSet != _reader.Take("within", "group") || (isOrderedSet && (isDistinct || order is not "")))
+            throw new PgException(SqlState.WrongKind, "WITHIN GROUP (ORDER BY ...) goes with percentile_cont, percentile_disc and mode.");
+
+        order = isOrderedSet ? _reader.InParentheses(() => WithinGroup(arguments)) : order;
         var filter = _reader.Take("filter") ? $" FILTER ({_reader.InParentheses(() => Clause("where"))})" : "";
-        var window = _reader.Take("over") ? $" OVER ({_reader.InParentheses(Window)})" : "";
+        var window = !_reader.Take("over") ? "" : isOrderedSet ? throw Refusal($"OVER for {name}") : Over();
         _scope.GroupedIntervals = grouped;
         return Functions.Call(name, arguments, new(isDistinct ? "(DISTINCT " : "(", $"{order}){filter}{window}")).Named(name);
+    }
+
+    /// <summary>Adds the sorted value to the arguments. These aggregates skip NULLs, so those come last.</summary>
+    private string WithinGroup(List<Term> arguments)
+    {
+        _reader.Expect("order", "by");
+        arguments.Add(KeyValue());
+        var direction = _reader.TakeAny("asc", "desc");
+        _ = _reader.Take("nulls", "first") || _reader.Take("nulls", "last");
+        var key = Intervals.Key(arguments[^1]).Sql;
+
+        // With a single descending key, DuckDB would take a constant value of mode for a fraction, and return 1 minus it.
+        return $" ORDER BY {key} {direction} NULLS LAST{(arguments.Count == 1 && direction == "desc" ? $", {key}" : "")}";
     }
 
     /// <summary>Whether the arguments that follow are computed from the rows before GROUP BY.</summary>
@@ -121,7 +141,7 @@ internal sealed partial class Translator
         var start = _reader.Position;
         do
             _reader.InParentheses(() => _reader.SkipTo());
-        while (_reader.Take("filter"));
+        while (_reader.Take("filter") || _reader.Take("within", "group"));
         var isAggregate = _reader.Next != "over" && Functions.ReadsRows(name);
         _reader.Position = start;
         return isAggregate;
@@ -140,6 +160,8 @@ internal sealed partial class Translator
                 name = _reader.TakeAny("leading", "trailing", "both") switch { "leading" => "ltrim", "trailing" => "rtrim", _ => "btrim" };
                 var first = _reader.Next == "from" ? [] : _reader.List(Expression);
                 return _reader.Take("from") ? [Expression(), .. first] : first;
+            case "make_interval":
+                return NamedArguments("years", "months", "weeks", "days", "hours", "mins", "secs");
             default:
                 var all = _reader.List(Expression);
                 return name != "substring" || _reader.Next == ")" ? all
@@ -149,16 +171,19 @@ internal sealed partial class Translator
         Term After(string word) => _reader.Take(word) ? Expression() : throw _reader.Unexpected();
     }
 
-    private string Window()
+    /// <summary>Reads arguments by position, and then by name. The others are 0.</summary>
+    private List<Term> NamedArguments(params string[] names)
     {
-        var window = (_reader.Take("partition", "by") ? $"PARTITION BY {string.Join(", ", _reader.List(Key))}" : "") + OrderBy(Key);
-        while (_reader.Next != ")")
+        var (given, position) = (new Dictionary<string, Term>(), 0);
+        do
         {
-            window += " " + (_reader.TakeAny(
-                "rows", "range", "groups", "between", "and", "unbounded", "preceding", "following", "current", "row")
-                ?? Casts.Implicit(Expression(Rank.And), PgType.Int8).Sql);
+            var name = _reader.Peek(1) is "=>" or ":" ? _reader.Name()
+                : position == given.Count ? names.ElementAtOrDefault(position++) : null;
+            _ = _reader.Take("=>") || _reader.Take(":", "=");
+            if (!names.Contains(name) || !given.TryAdd(name!, Expression()))
+                throw new PgException(SqlState.UnknownFunction, $"Give each of these arguments at most once: {string.Join(", ", names)}.");
         }
-
-        return window;
+        while (_reader.Take(","));
+        return [.. names.Select(name => given.GetValueOrDefault(name) ?? Number("0"))];
     }
 }

@@ -87,9 +87,13 @@ internal sealed partial class Translator
         _reader.Expect("set");
         return "SET " + string.Join(", ", _reader.List(() =>
         {
-            var column = Choose(table.Columns, [_reader.Name()])[0];
+            var names = _reader.Names();
+            var columns = new Queue<Term>(Choose(table.Columns, names.Count > 0 ? names : [_reader.Name()]));
             _reader.Expect("=");
-            return $"{Term.Identifier(column.Name)} = {Assigned(column).Sql}";
+            var all = names.Count < 2 ? [Next()] : _reader.InParentheses(() => _reader.List(Next));
+            return columns.Count == 0 ? string.Join(", ", all) : throw WrongCount();
+
+            string Next() => columns.TryDequeue(out var one) ? $"{Term.Identifier(one.Name)} = {Assigned(one).Sql}" : throw WrongCount();
         }));
     }
 

@@ -6,7 +6,7 @@
 --   @{x}       the parentheses of an aggregate or window function around x, with its DISTINCT, ORDER BY, FILTER and OVER
 --   CODE       Functions.cs builds the expression. It is NULL if an argument is. CODE{} is an aggregate
 --   REFUSED    PostgreSQL has it, so that no other entry may be chosen in its place
--- Arithmetic on numbers, comparisons and patterns are in Operators.cs.
+-- Arithmetic on numbers, comparisons and patterns are in Operators.cs. Functions.cs has coalesce, concat, format, unnest and a few more.
 
 + - (int2|int4|int8|numeric|float4|float8) @1 = @0 @1;
 - (interval) @1 = - @1;
@@ -46,10 +46,21 @@ substr substring (text, int4) text = substr(@1, CASE WHEN @2 < 1 THEN 1 ELSE @2 
 substr substring (text, int4, int4) text = CASE
   WHEN @3 < 0 THEN error('A substring cannot have a negative length.')
   WHEN @2 < 1 AND @3 >= 0 THEN left(@1, greatest(0, @2 + @3 - 1)) ELSE substr(@1, @2, @3) END;
-substring (text, text) text = REFUSED;
+substring (text, text) text = CODE;
 substring (text, text, text) text = REFUSED;
 split_part (text, '.+', int4) text =
   CASE WHEN @3 = 0 THEN error('split_part counts from 1.') WHEN @1 || @2 || @3 IS NOT NULL THEN split_part(@1, @2, @3) END;
+initcap (text) text = CODE;
+chr (int4) text = CASE WHEN @1 = 0 THEN error('A text cannot have the character 0.') ELSE chr(@1) END;
+to_char (int4|int8|numeric|float4|float8, text) text = CODE;
+regexp_like (text, text) bool = CODE;
+regexp_like (text, text, '(?-i)i*') bool = CODE;
+regexp_count (text, text) int4 = CODE;
+regexp_substr (text, text) text = CODE;
+regexp_match regexp_split_to_array (text, text) text[] = CODE;
+regexp_match regexp_split_to_array (text, text, '(?-i)i*') text[] = CODE;
+regexp_replace (text, text, text) text = CODE;
+regexp_replace (text, text, text, '(?-i)[gi]*') text = CODE;
 
 + - (date, int4) date = @1 @0 @2;
 + (int4, date) date = @1 + @2;
@@ -63,8 +74,22 @@ split_part (text, '.+', int4) text =
 - (time, time) interval = to_microseconds(epoch_us(@1) - epoch_us(@2));
 - (timestamp, timestamp) interval = @1 - @2;
 - (timestamptz, timestamptz) interval = @1::TIMESTAMP - @2::TIMESTAMP;
-* (interval, int8) interval = @1 * @2;
-* (int8, interval) interval = @1 * @2;
+* (interval, float8) interval = @1 * @2;
+* (float8, interval) interval = @1 * @2;
+/ (interval, float8) interval = CASE WHEN @2 = 0 AND @1 IS NOT NULL THEN error('division by zero') ELSE @1 / @2 END;
+make_interval (int4, int4, int4, int4, int4, int4, float8) interval =
+  to_years(@1) + to_months(@2) + to_weeks(@3) + to_days(@4) + to_hours(@5) + to_minutes(@6) + to_microseconds(CAST(@7 * 1e6 AS BIGINT));
+age (timestamp, timestamp) interval = age(@1, @2);
+age (timestamptz, timestamptz) interval = age(@1::TIMESTAMP, @2::TIMESTAMP);
+age (timestamp|timestamptz) interval = age(now()::DATE::TIMESTAMP, @1::TIMESTAMP);
+date_bin (interval, timestamp, timestamp) timestamp = CASE
+  WHEN year(@1) <> 0 OR month(@1) <> 0 THEN error('date_bin is not supported for months or years. Use date_trunc.')
+  WHEN epoch_us(@1) <= 0 THEN error('date_bin needs a positive interval.') WHEN isinf(@2) THEN @2::TIMESTAMP
+  ELSE make_timestamp(epoch_us(@2) - ((epoch_us(@2) - epoch_us(@3)) % epoch_us(@1) + epoch_us(@1)) % epoch_us(@1)) END;
+date_bin (interval, timestamptz, timestamptz) timestamptz = CASE
+  WHEN year(@1) <> 0 OR month(@1) <> 0 THEN error('date_bin is not supported for months or years. Use date_trunc.')
+  WHEN epoch_us(@1) <= 0 THEN error('date_bin needs a positive interval.') WHEN isinf(@2) THEN @2::TIMESTAMP
+  ELSE make_timestamp(epoch_us(@2) - ((epoch_us(@2) - epoch_us(@3)) % epoch_us(@1) + epoch_us(@1)) % epoch_us(@1)) END;
 now current_timestamp transaction_timestamp statement_timestamp () timestamptz = now();
 localtimestamp () timestamp = now();
 current_date () date = now();
@@ -89,16 +114,31 @@ extract ('epoch', interval) numeric(6) = epoch_us(@2) * 0.000001 + year(@2) * 45
 cardinality (any[]) int4 = len(@1);
 array_length (any[], int4) int4 = CASE WHEN @2 = 1 THEN nullif(len(@1), 0) END;
 array_position (any[], any) int4 = list_position(@1, @2);
+string_to_array (text, '.+') text[] =
+  CASE WHEN @1 = '' THEN [] WHEN @2 IS NULL THEN string_split(@1, '') ELSE string_split(@1, @2) END;
+array_to_string (any[], '.*') text =
+  CASE WHEN @1 IS NOT NULL AND @2 IS NOT NULL THEN coalesce(array_to_string(@1, concat(@2)), '') END;
 
 count () int8 = count@{*};
 count (any) int8 = count@{@1};
 sum (int2|int4) int8 = sum@{@1};
 sum (int8) numeric = sum@{@1};
 sum (numeric|float4|float8) @1 = sum@{@1};
+sum (interval) @1 = to_months(sum@{12 * year(@1) + month(@1)}::INTEGER) + to_days(sum@{day(@1)}::INTEGER)
+  + to_microseconds(sum@{60000000 * (60 * hour(@1) + minute(@1)) + microsecond(@1)}::BIGINT);
 avg stddev stddev_samp variance var_samp (float4|float8) float8 = @0@{@1};
 -- DuckDB gives 0 for a single value. The product is NaN if that value is not finite.
 stddev_pop var_pop (float4|float8) float8 = @0@{@1} + 0 * max@{abs(@1)};
-stddev stddev_samp stddev_pop variance var_samp var_pop (int2|int4|int8|numeric) numeric = REFUSED;
+stddev stddev_samp stddev_pop variance var_samp var_pop (int2|int4|int8|numeric) numeric = CODE{};
+-- DuckDB gives NaN if a column is constant.
+corr (float8, float8) float8 = CASE WHEN regr_sxx@{@1, @2} <> 0 AND regr_syy@{@1, @2} <> 0 THEN corr@{@1, @2} END;
+covar_pop covar_samp (float8, float8) float8 = @0@{@1, @2};
+-- The last argument of these is the value in WITHIN GROUP.
+percentile_cont (float8, float8|interval) @2 = CODE{};
+percentile_disc (float8, int2|int4|int8|numeric|float4|float8|text|bool|date|time|timestamp|timestamptz|interval) @2 = CODE{};
+mode (int2|int4|int8|numeric|text|bool|date|time|timestamp|timestamptz) @1 = mode@{@1};
+-- DuckDB counts each NaN as another value.
+mode (float4|float8) @1 = mode@{CASE WHEN isnan(@1) THEN 'nan' WHEN @1 = 0 THEN '0' ELSE @1::VARCHAR END};
 min max (int2|int4|int8|numeric|float4|float8|text|date|time|timestamp|timestamptz) @1 = @0@{@1};
 min max (interval) @1 = arg_@0@{@1, epoch_us(@1)};
 bool_and every (bool) bool = bool_and@{@1};

@@ -12,6 +12,8 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
 {
     [LongTheory]
     [InlineData("everyday")]
+    [InlineData("analyses")]
+    [InlineData("classes")]
     [InlineData("writes")]
     [InlineData("names")]
     [InlineData("declared")]
@@ -29,6 +31,12 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
 
     [LongFact]
     public Task RandomFormats_HaveEqualResults_OrFail() => CheckAsync("formats", "1", "60");
+
+    [LongFact]
+    public Task RandomPatterns_HaveEqualResults_OrFail() => CheckAsync("patterns", "1", "80");
+
+    [LongestFact]
+    public Task ManyRandomPatterns_HaveEqualResults_OrFail() => CheckAsync("patterns", "2", "2000");
 
     [LongestFact]
     public Task ManyRandomQueries_HaveEqualResults_OrFail() => CheckAsync("random", "2", "2000");

@@ -29,21 +29,25 @@ GRAMMAR = {
           "T || T ; T || I ; N || T ; upper(T) ; lower(T) ; trim(T) ; trim(leading 'Oa' from T) ; rtrim(T, T) ; left(T, I) ; right(T, I) ;"
           "substr(T, I) ; substring(T from I for I) ; replace(T, T, T) ; translate(T, T, T) ; lpad(T, I % 9, T) ; rpad(T, I % 9) ; md5(T) ;"
           "repeat(T, I % 3) ; split_part(T, '_', I) ; concat(T, I, B) ; concat_ws(T, T, D) ; F::text ; N::text ; S::text ; B::text ;"
-          "T::varchar(2) ; S::time::text"),
+          "T::varchar(2) ; S::time::text ; initcap(T) ; chr(I + 200) ; format('%s%%%s', T, B) ; array_to_string(array[T, T], ',') ;"
+          r"regexp_replace(T, '\W+', '-', 'g') ; substring(T from '(\w)\w$') ; (string_to_array(T, '_'))[I] ; to_char(N, 'FM99,990.09')"),
     "D": ("sold ; date '2024-02-29'", "D + I ; D - I ; S::date ; D::text::date ; make_date(2026, 2, I)"),
     "S": ("seen ; paid ; timestamp '2026-01-31 23:59:59.5' ; timestamptz '2026-03-29 02:30:00+02'",
           "S + V ; S - V ; D + V ; V + S ; date_trunc('month', S) ; date_trunc('week', D) ; date_trunc('second', S) ; D::timestamp ;"
-          "S at time zone 'Europe/Oslo' ; S at time zone 'UTC' ; S::text::timestamp ; S + '1 day' ; to_timestamp(F)"),
+          "S at time zone 'Europe/Oslo' ; S at time zone 'UTC' ; S::text::timestamp ; S + '1 day' ; to_timestamp(F) ;"
+          "date_bin('7 hours', S, S) ; date_bin(V, S, '2001-01-01')"),
     "V": ("interval '1 month' ; interval '-36 hours' ; interval '1 year 2 days 03:04:05.6' ; interval '2' day ; interval '1 day -1 hour' ;"
           "interval '23 hours'",
-          "S - S ; V + V ; V - V ; - V ; V * I ; (I || ' days')::interval ; S::time - S::time"),
+          "S - S ; V + V ; V - V ; - V ; V * I ; (I || ' days')::interval ; S::time - S::time ; age(S, S) ; age(D, S) ; V / I ; V / N ;"
+          "F * V ; make_interval(I, days => I, secs => F)"),
     "B": ("fresh ; true ; null::bool",
           "I = I ; I < N ; N = N ; N >= F ; F = F ; F = 0.1 ; T < T ; T = T ; D < S ; S > '2026-01-02' ; V > V ; V = V ; B and B or not B ;"
           r"T like '%a\_b%' ; T like '_\%%' ; T not like '___' ; T ilike T ; T like '_!_%' escape '!' ; T ilike 'z_r%' ; T ~ '^O' ;"
           r"T ~* 'o[^x]*$' ; T !~ '(?p)a.b|\d{2}' ; T ~ '(?p)a[^x]b' ; T ~ 'a.b' ; I in (I, N) ; T not in ('Oslo', T) ; I between I and N ;"
           "I is null ; B is not true ; N is distinct from I ; I = any('{1,7}') ; I <> all(array[I, I]) ; I > any(array[I, N]) ;"
           "I = any('{}') ; T like any(array['O%', T]) ; I in (select qty from goods) ; N > all(select qty from goods where id < 3) ;"
-          "B = B ; starts_with(T, T) ; exists (select 1 from goods o where o.qty = I + goods.id)"),
+          "B = B ; starts_with(T, T) ; exists (select 1 from goods o where o.qty = I + goods.id) ; (I, T) in ((I, T), (N, 'Oslo')) ;"
+          "(I, B) not in (select qty, fresh from goods)"),
 }
 ANY = ["coalesce(X, X)", "nullif(X, X)", "greatest(X, X)", "least(X, X)", "case when B then X else X end", "case I when I then X end"]
 QUERIES = ["select X from goods order by id"] * 9 + [
@@ -53,6 +57,9 @@ QUERIES = ["select X from goods order by id"] * 9 + [
     "select rank() over (order by X desc), lag(N, 1, I) over (order by id), avg(I) over (partition by B order by I) from goods order by id",
     "select I from goods union select N from goods except select I from goods order by 1",
     "select v / 7, v from (select id, N as v from goods) s order by id",
+    "select stddev(I), var_pop(N), stddev_pop(N), sum(V), avg(V) from goods", "select mode() within group (order by X desc) from goods",
+    "select percentile_cont(0.37) within group (order by N), percentile_disc(0.5) within group (order by X desc) from goods",
+    "select a, b, grouping(a, b), sum(c) from (select X a, B b, I c from goods) s group by cube (a, b) order by 3, 1, 2",
 ]
 
 EVERYDAY = r"""
@@ -75,6 +82,80 @@ select interval '-00:30:00', interval '1m', interval '2 mons -3 days 100:00', in
 select floor(extract(epoch from seen) / 300) * 300 as time, avg(qty) from goods group by 1 order by 1
 select var_pop('nan'::float8), stddev_pop('inf'::real), var_pop(1::float8), (-2147483648.4)::float8::int, 2.5::float8::smallint
 select "_"."id" from (select * from "public"."goods" "$Table") "_" where ((select 1) + 1) in ((select 2)) order by "_"."id"
+"""
+ANALYSES = r"""
+select percentile_cont(0.5) within group (order by price), percentile_cont(0.33) within group (order by rate desc nulls first) from goods
+select percentile_cont(array[0, 0.9, null, 1]) within group (order by qty) filter (where id > 1) from goods group by fresh order by 1
+select percentile_disc(array[0, 0.25, 0.26, 1]) within group (order by city), percentile_disc(null::float) within group (order by id)
+    from goods
+select percentile_cont(0.3) within group (order by seen - sold), percentile_disc(0.5) within group (order by seen - paid) from goods
+select mode() within group (order by city), mode() within group (order by fresh), mode() within group (order by price desc) from goods
+select mode() within group (order by n % 5000 desc), mode() within group (order by n % 5000) from generate_series(1, 300000) n
+select mode() within group (order by x), mode() within group (order by 0.25 desc) from unnest('{1, 1, nan, nan, nan}'::float8[]) x
+select stddev(qty), variance(price), stddev_pop(price), var_pop(small), stddev(big), stddev(1), round(stddev(coalesce(price, 0)), 2)
+    from goods
+select stddev(price) over w, var_pop(qty) filter (where id > 1) over w from goods window w as (order by id) order by id
+select round(corr(qty, price)::numeric, 12), covar_pop(id, 2), corr(id, 1), covar_samp(id, qty) filter (where id < 3) from goods
+select sum(seen - sold), avg(age(seen, paid)), sum(seen - paid) / 7, 0.3 * max(age(sold, paid)) from goods
+select age(date '2026-03-01', date '2024-01-31'), age(timestamp '2024-01-31 12:00', '2026-03-01'), age(current_date - 1) < '3 days'
+select date_bin('15 minutes', seen, '2001-01-01'), date_bin('1 week', paid, date '2030-01-07'), date_bin('1h', sold, seen)
+    from goods order by id
+select make_interval(days => qty, hours := 2), make_interval(1, 2, 3, 4, 5, 6, 7.5), make_interval(secs => rate) from goods order by id
+select timestamptz '2026-07-01 12:00+02', '2026-07-01T12:00 -0330'::timestamptz, (sold || ' 1:00:01 +02')::timestamptz
+    from goods order by id
+select rank() over w, sum(qty) over (p order by id rows 1 preceding)
+    from goods window p as (partition by fresh), w as (p order by id) order by id
+select city, sum(count(*)) over w from goods group by 1 having true window w as (order by city) order by row_number() over w desc
+select count(*) over (order by sold range between interval '1 day' preceding and '1 year' following) from goods order by id
+select count(*) over (w range interval '90' day preceding), count(*) over (w range '0s' preceding)
+    from goods window w as (order by paid desc) order by id
+select city, fresh, grouping(city, fresh), count(*), avg(price) from goods group by rollup (city, fresh) order by 3, 1, 2
+select upper(city) as c, qty / 2, count(*) from goods group by cube (c, 2), upper(city) having grouping(qty / 2) = 1 order by 1, 2
+select city, fresh, count(*) from goods group by grouping sets ((city, fresh), rollup (1), (), fresh) order by 1, 2, 3
+select coalesce(city, 'all'), count(*) from goods where id > 9 group by rollup (city)
+select * from (select city, count(*) from goods group by rollup (city)) s where city is null order by 2
+select id, (qty, city) in ((1, 'Oslo'), (2, null)), (id, qty) <> (1, 1.0), (id, qty) not in (select qty, small from goods)
+    from goods order by id
+select regexp_replace(note, '\s+', ' ', 'g'), regexp_replace(city, '(\w)(\w+)', '\2\1\&\\\0\3\'), city ~* '^[\w\s]+$' from goods order by id
+select regexp_replace(city, '^\s+|\s+$', '', 'g'), regexp_replace(city, '[^a-z]*', '', 'gi'), regexp_count(note, '\W')
+    from goods order by id
+select substring('https://www.a.org/b' from '^https?://(?:www\.)?([^/]+)'), regexp_match('a.csv', '(\w+)\.(csv|txt)(\.gz)?$')
+select regexp_replace('<b>a</b>', '<.*?>', '', 'g'), regexp_substr('a 12.5', '-?\d+(\.\d+)?'), regexp_like('A', 'a', 'i')
+select id, regexp_split_to_table(city, '[lr]'), unnest(string_to_array(note, '_')) from goods order by 1, 2, 3
+select initcap(city || ' o''neil 1ST éA_b'), chr(id + 8363), format('%s: %s%%', city, price), array_to_string(array[fresh], '')
+    from goods order by id
+select string_agg(distinct initcap(city), ', '), max(regexp_replace('Mrs. A', '^(Mr|Mrs|Ms)\.? ', '')) from goods
+select to_char(price, 'FM$9,990.00'), to_char(qty, '000'), to_char(rate * 100, 'S990D9%'), to_char(big, '9G999" m"') from goods order by id
+select coalesce(price, 0)::text, case when fresh then price when id = 2 then 1.0 else coalesce(qty, 0.000) end || '' from goods order by id
+with t as (select city, avg(price) m from goods group by city) select round(100 * m / sum(m) over (), 1) from t order by city
+select round((m / sum(m) over () - 1) * 100, 2), floor(m / 7) from (select avg(price) m from goods group by city) t order by 1
+"""
+INVALID = """
+select percentile_cont(1.5) within group (order by id) from goods
+select percentile_cont(0.5) within group (order by id) over () from goods
+select sum(id) over w from goods
+select 1 from goods window w as (), w as ()
+select sum(id) over (w order by id) from goods window w as (order by qty)
+select interval '1 day' / (id - 1) from goods
+select date_bin('1 month', seen, seen) from goods
+select (id, qty) in ((1, 2, 3)) from goods
+select format('%s %s', id) from goods
+select regexp_replace(city, '[z-a]', '') from goods
+"""
+# DuckDB would give another answer to each of these.
+REFUSED = r"""
+select substring('ab' from 'a|ab')
+select regexp_replace('baac', 'a*', '-', 'g')
+select regexp_match('a@b', '(.*?)@(.*)')
+select regexp_match('b', '(a*c?)?b')
+select 'ि' ~ '\w'
+select 'é' ~ '\yé'
+select stddev(distinct qty * small) from goods
+select stddev(price / qty) from goods
+select unnest(array[1, 1]), count(*) from goods group by 1
+select to_char(0.1::real, '9.99999999')
+select seen - sold, count(*) from goods group by rollup (1)
+select (m / 7)::float8 from (select avg(qty) / 3 m from goods) s
 """
 DECLARED = """
 create table scratch (id int, starts time, badge uuid, doc json, breaks time[])
@@ -108,6 +189,7 @@ alter table scratch add column Weight float
 insert into scratch values (7, 2.5, 1.005, 12), (8, default, '3', null)
 insert into scratch (id, weight) select id + 10, price / 3 from goods
 update scratch s set half = s.id / 2, price = s.price / 3 from goods g where g.id = s.id and g.note like '%\\_%'
+update scratch set (half, price) = (price, half), city = 'x' where id = 7
 with odd as (select id from goods where id / 2 * 2 <> id) delete from scratch using odd where odd.id + 10 = scratch.id
 merge into scratch s using goods g on g.id * 3 = s.id when matched and qty > 1 then delete when matched then update set half = 9 / 2 \
 when not matched then insert (id, city) values (id * 3, note)
@@ -198,6 +280,43 @@ def check_everyday():
     assert answer(OURS, "select count(*) over (order by price range 5.25 preceding) from goods").sqlstate == "42804"
 
 
+def check_analyses():
+    for query in ANALYSES.strip().replace("\n    ", " ").splitlines():
+        same(query)
+    for query in INVALID.strip().splitlines():
+        same_error(query)
+    for query in REFUSED.strip().splitlines():
+        assert (answer(OURS, query).sqlstate, isinstance(answer(REAL, query), Exception)) == ("0A000", False), query
+    same("select percentile_cont(%s) within group (order by qty), max(regexp_replace(city, %s, %s)) from goods", [0.5, "[lr]", "-"])
+
+
+def check_classes():
+    """The ranges leave out marks, which Cluster refuses, and the characters that only recent versions of Unicode have."""
+    codes = "generate_series(1, 12351) n where n < 768 or n between 880 and 1154 or n between 8192 and 8383 or n between 8448 and 10175"
+    same(rf"select n, chr(n) ~ '\w', chr(n) ~ '[^\s]', chr(n) ~ '\D', chr(n) ~ '[[:alnum:]]', initcap(chr(n) || 'Aa' || chr(n)) "
+         f"from {codes} or n in (1632, 5760, 12288, 12295) order by n")
+
+
+def check_patterns(seed, count):
+    def pattern(depth):
+        def piece():
+            atom = random.choice(["a", "a", "b", "b", "é", " ", ".", "[ab]", "[^a]", r"\w", r"\s", r"\W", "ab"])
+            atom = random.choice(["(", "(", "(?:"]) + pattern(depth - 1) + ")" if depth and random.random() < 0.35 else atom
+            return atom + random.choice(["", "", "", "", "?", "?", "*", "+", "+", "{2}", "{1,2}"] + ["*?", "+?"] * (random.random() < 0.2))
+
+        def branch():
+            return "^" * (random.random() < 0.1) + "".join(piece() for _ in range(random.randint(1, 3))) + "$" * (random.random() < 0.1)
+
+        return "|".join(branch() for _ in range(random.choice([1, 1, 1, 1, 2, 3])))
+
+    random.seed(int(seed))
+    texts = ", ".join(quote("".join(random.choices("aaaabbbbAé \n", k=random.randrange(9)))) for _ in range(150))
+    calls = ["t ~ P", "substring(t from P)", "regexp_match(t, P)", "regexp_match(t, P, 'i')", r"regexp_replace(t, P, '<\1|\2|\&>')",
+             r"regexp_replace(t, P, '<\1>', 'g')", "regexp_replace(t, P, '', 'g')", "regexp_split_to_array(t, P)", "regexp_count(t, P)"]
+    compare([f"select t, {random.choice(calls).replace('P', quote(pattern(random.choice([0, 1, 1, 2]))))} "
+             f"from unnest(array[{texts}]) t order by t" for _ in range(int(count))], 0.4)
+
+
 def check_names():
     for statement in NAMES.strip().splitlines():
         same(statement)
@@ -242,10 +361,18 @@ def check_formats(seed, count):
     def printed():
         return quote("".join(random.choices(PRINTED, k=random.randrange(5))))
 
+    def number():
+        whole = ",".join("".join(random.choices("9990", k=random.randint(1, 3))) for _ in range(random.randint(1, 2)))
+        fraction = "".join(random.choices("90", k=random.randrange(4)))
+        form = "".join(random.choice(["", part]) for part in ("FM", "$", "S")) + whole + (fraction and "." + fraction)
+        values = "0, 0.004, -0.004, 0.5, -0.125, 1, -7, 9.995, 10, 100.1, -999.9996, 1000, 12345.678, -654321, 1e7, null"
+        return f"select to_char(n::{random.choice(['numeric', 'float8', 'int'])}, '{form}') from unnest(array[{values}]) n order by n"
+
     random.seed(int(seed))
     compare([parse() for _ in range(int(count))], 0.6)
     compare([f"select to_char({moment()}, {printed()}), to_char(seen, {printed()}), to_char(sold, {printed()}) from goods order by id"
              for _ in range(int(count))], 0.7)
+    compare([number() for _ in range(int(count) // 2)], 1)
     same("select id from goods where seen >= TO_TIMESTAMP('2026-01-02 00:00:00.000000', 'YYYY-MM-DD HH24:MI:SS.US') order by 1")
     same("select to_date(sold::text, %s), to_timestamp(seen::text, 'YYYY-MM-DD HH24:MI:SS.US'), to_date(city, null) from goods order by id",
          ["YYYY-MM-DD"])
