@@ -140,25 +140,31 @@ internal sealed partial class Translator
 
         var negates = _reader.Take("not");
         var test = _reader.Take("in")
-            ? _reader.InParentheses(() => SeesQuery ? In(Query()) : string.Join(" OR ", _reader.List(Other)))
+            ? _reader.InParentheses(() => SeesQuery ? InRows(row, Query()) : string.Join(" OR ", _reader.List(Other)))
             : throw Refusal("a row of values, except before =, <> and IN");
         return Negated(Term.Condition(test), negates);
 
-        string Other() => Equal(_reader.InParentheses(() => _reader.List(Expression)));
-
-        string Equal(List<Term> other) => other.Count == row.Count
+        string Other() => _reader.InParentheses(() => _reader.List(Expression)) is var other && other.Count == row.Count
             ? string.Join(" AND ", row.Zip(other, (left, right) => Counted(Operators.Apply("=", left, right)).Repeated()))
             : throw WrongCount();
+    }
 
-        // DuckDB's IN has other rules for NULL. Only rows that have one take part in the two joins that cannot use a hash table.
-        string In(Rows rows)
-        {
-            var columns = rows.As("_r").ConvertAll(Casts.Typed);
-            var (exists, equal) = ($"EXISTS (SELECT 1 FROM ({new Term(rows.Sql, null).Repeated()}) _r WHERE", Equal(columns));
-            var unknown = ((List<Term>[])[row, columns]).Select(side =>
-                $"{exists} ({string.Join(" OR ", side.Select(value => $"{value.Sql} IS NULL"))}) AND ({equal}) IS NULL)");
-            return $"CASE WHEN {exists} {equal}) THEN true WHEN {string.Join(" OR ", unknown)} THEN NULL ELSE false END";
-        }
+    /// <summary>DuckDB's IN has other rules for a row with NULL. Only such rows are compared with each row of the other side.</summary>
+    private static string InRows(List<Term> row, Rows rows)
+    {
+        var pairs = rows.Columns.Count == row.Count
+            ? row.Zip(rows.As("_q"), (left, right) => Casts.Comparable([left, Casts.Typed(right)])).ToList()
+            : throw WrongCount();
+        var (values, others) = (pairs.ConvertAll(pair => pair[0]), Project(rows, (_, i) => pairs[i][1]));
+        var equal = string.Join(" AND ", values.Select((_, i) => $"_l.c{i} = _r.c{i}"));
+        var whole = new Term($"(SELECT row({Term.List(others.As("_r"))}) FROM ({others.Sql}) _r)", null).Repeated();
+        return $"CASE WHEN NOT ({HasNull(values)}) AND row({Term.List(values)}) IN {whole} THEN true "
+            + $"WHEN {IsUnknown(HasNull(values), "true")} OR {IsUnknown("true", HasNull(others.As("_r")))} THEN NULL ELSE false END";
+
+        string IsUnknown(string left, string right) =>
+            $"EXISTS (SELECT 1 FROM (SELECT {Items(values)} WHERE {left}) _l, ({others.Sql}) _r WHERE ({right}) AND ({equal}) IS NULL)";
+
+        static string HasNull(List<Term> side) => string.Join(" OR ", side.Select(value => $"{value.Repeated()} IS NULL"));
     }
 
     private Rows OneColumn() => Query() is { Columns.Count: 1 } rows

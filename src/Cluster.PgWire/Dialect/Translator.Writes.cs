@@ -90,6 +90,9 @@ internal sealed partial class Translator
             var names = _reader.Names();
             var columns = new Queue<Term>(Choose(table.Columns, names.Count > 0 ? names : [_reader.Name()]));
             _reader.Expect("=");
+            if (names.Count > 1 && _reader.Peek(1) is "select" or "with")
+                throw Refusal("a subquery for several columns of SET. Use UPDATE ... FROM");
+
             var all = names.Count < 2 ? [Next()] : _reader.InParentheses(() => _reader.List(Next));
             return columns.Count == 0 ? string.Join(", ", all) : throw WrongCount();
 

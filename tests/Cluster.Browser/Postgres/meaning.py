@@ -116,6 +116,8 @@ select coalesce(city, 'all'), count(*) from goods where id > 9 group by rollup (
 select * from (select city, count(*) from goods group by rollup (city)) s where city is null order by 2
 select id, (qty, city) in ((1, 'Oslo'), (2, null)), (id, qty) <> (1, 1.0), (id, qty) not in (select qty, small from goods)
     from goods order by id
+select count(*) from generate_series(1, 100000) n where (n, n % 7) in (select m, m % 5 from generate_series(1, 100000) m)
+select id from goods o where (id, qty) not in (select id, qty from goods where city = o.city and id > 1) order by id
 select regexp_replace(note, '\s+', ' ', 'g'), regexp_replace(city, '(\w)(\w+)', '\2\1\&\\\0\3\'), city ~* '^[\w\s]+$' from goods order by id
 select regexp_replace(city, '^\s+|\s+$', '', 'g'), regexp_replace(city, '[^a-z]*', '', 'gi'), regexp_count(note, '\W')
     from goods order by id
