@@ -165,12 +165,12 @@ internal sealed partial class Translator
     /// <summary>Reads a key of ORDER BY or GROUP BY, which can be the number or the name of a result's column.</summary>
     private Term OutputKey(List<Term> columns, bool prefersInput)
     {
-        var (start, open) = (_reader.Position, 0);
-        while (_reader.Take("("))
-            open++;
+        var (start, open, signs) = (_reader.Position, 0, 0);
+        while (_reader.TakeAny("(", "-") is { } prefix)
+            (open, signs) = prefix == "(" ? (open + 1, signs) : (open, signs + 1);
 
-        var number = (_reader.Take("-") ? "-" : "") + _reader.Next;
-        var name = number is not ['-', ..] && _reader.SeesName ? _reader.Name() : null;
+        var number = (signs % 2 == 1 ? "-" : "") + _reader.Next;
+        var name = signs == 0 && _reader.SeesName ? _reader.Name() : null;
         _reader.Position += name is null ? 1 : 0;
         if (_reader.Take([.. Enumerable.Repeat(")", open)]) && NextRank == Rank.None && _reader.Next is not ("." or "(" or ['\'', ..]))
         {
