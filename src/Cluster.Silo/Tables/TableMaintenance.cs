@@ -92,15 +92,17 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var table = await ReadWritableAsync(name, cancellationToken);
         var groups = PackPartitions(table.Files.Where(file => file.Length < SmallBytes), BytesPerGroup)
             .Where(group => group.Count > 1).ToList();
-        var (removed, added) = await MergeAsync(table, groups, rewrite, cancellationToken);
+        var (removed, added) = await MergeAsync(table, groups, rewrite, turn: null, cancellationToken);
         return groups.Count == 0 || removed > 0
             ? (removed, added.Count)
             : throw new TableException($"Another writer merged or removed the small files of {name} meanwhile. Run the compaction again.");
     }
 
     /// <summary>Rewrites groups of files and commits them. Skips a group if another writer has removed one of its files.</summary>
+    /// <remarks>Holds <c>turn</c>, if there is one, while it commits.</remarks>
     public async Task<(int Removed, IReadOnlyList<TableFile> Added)> MergeAsync(
-        TableSnapshot table, IEnumerable<IReadOnlyList<TableFile>> groups, FileRewrite rewrite, CancellationToken cancellationToken)
+        TableSnapshot table, IEnumerable<IReadOnlyList<TableFile>> groups, FileRewrite rewrite, SemaphoreSlim? turn,
+        CancellationToken cancellationToken)
     {
         var began = time.GetUtcNow();
         var merges = new List<FileMerge>();
@@ -117,7 +119,16 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         }
 
         var (removed, added) = (new List<TableFile>(), new List<TableFile>());
-        await tables.CommitAsync(table.Log, PlanAsync, cancellationToken);
+        await (turn?.WaitAsync(cancellationToken) ?? Task.CompletedTask);
+        try
+        {
+            await tables.CommitAsync(table.Log, PlanAsync, cancellationToken);
+        }
+        finally
+        {
+            turn?.Release();
+        }
+
         await table.TryDeleteAsync(merges.SelectMany(merge => merge.New).ExceptBy(added.Select(file => file.Path), file => file.Path));
         return (removed.Count, added);
 
@@ -166,7 +177,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
             {
                 table = await tables.ReadAsync(table.Location, null, cancellationToken);
                 var present = table.Files.IntersectBy(group.Select(file => file.Path), file => file.Path).ToList();
-                var (removed, added) = await MergeAsync(table, present is [] ? [] : [present], rewrite, cancellationToken);
+                var (removed, added) = await MergeAsync(table, present is [] ? [] : [present], rewrite, turn: null, cancellationToken);
                 clean.UnionWith(added.Select(file => file.Path));
                 rewritten += removed;
                 isComplete &= removed == group.Count;

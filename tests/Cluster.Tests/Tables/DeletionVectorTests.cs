@@ -84,7 +84,7 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
                 await ChangeAsync(30_000);
                 return await merger(read, files, token);
             },
-            Token);
+            turn: null, Token);
 
         Assert.Equal(table.Files.Count, removed);
         Assert.NotNull(Assert.Single(added).Deleted);
@@ -147,9 +147,6 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
 
         Assert.Equal(Expected, await SummaryAsync());
         Assert.Equal(4, Assert.Single((await silos.ReadAsync(Name)).Files).Deleted!.Cardinality);
-
-        Task StageAsync(long id, bool stages) => Keyed.PublishAsync(
-            Name, new("other", id), run => StagedFiles.ChangeAsync(run, stages, staged => DeleteAsync(staged, id), Token), Token);
     }
 
     [LongTheory]
@@ -159,12 +156,13 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
     {
         await CreateAsync(rows: 10);
         await PublishAsync([new(1, 1, ErasureTests.Secret), new(2, 2, "a"), new(3, 3, "a")], []);
-        await PublishAsync([], [2]);
+        await StageAsync(2, stages: true);
         await silos.Get<DeltaTables>().CheckpointAsync(await silos.ReadAsync(Name), Token);
+        await StageAsync(4, stages: false);
         await PublishAsync([new(1, 1, "nobody")], []);
 
-        // A data file, a checkpoint and three commits.
-        Assert.Equal(5, (await ErasureTests.FilesWithTheSecretAsync(silos.UrlOf(Name))).Count);
+        // A data file, a checkpoint and four commits, of which one lists the staged files.
+        Assert.Equal(6, (await ErasureTests.FilesWithTheSecretAsync(silos.UrlOf(Name))).Count);
         var vacuum = await Sql.ExecuteAsync(SqlQuery.FromText($"VACUUM {Name} {(isAtOnce ? "RETAIN 0 HOURS" : "")}"), Token);
         if (!isAtOnce)
             await silos.Create<TableMaintenance>(new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(8))).VacuumAsync(Name, null, Token);
@@ -231,6 +229,9 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
         Array.ForEach(removed, id => _rows.Remove(id));
         Array.ForEach(rows, row => _rows[row.Id] = row);
     }
+
+    private Task StageAsync(long deleted, bool stages) => Keyed.PublishAsync(
+        Name, new("other", deleted), run => StagedFiles.ChangeAsync(run, stages, staged => DeleteAsync(staged, deleted), Token), Token);
 
     private Task DeleteAsync(ChangeRun run, params long[] ids)
     {

@@ -15,6 +15,9 @@ internal sealed class StreamSilos(
 {
     private const int BacklogEvents = 20_000;
 
+    /// <summary>In the first epochs of a run, a source may not yet have reported its backlog.</summary>
+    private const int EpochsToConnect = 5;
+
     /// <summary>An epoch's length.</summary>
     private static readonly TimeSpan EpochInterval = TimeSpan.FromSeconds(1);
 
@@ -41,6 +44,8 @@ internal sealed class StreamSilos(
     private bool _isNewRun;
     private bool _followsDatabase;
     private bool _hasShortEpochs;
+    private bool _marksRows;
+    private long _epochsOfRun;
     private long _ending;
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
@@ -83,8 +88,12 @@ internal sealed class StreamSilos(
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
 
     /// <summary>Whether the stream has neither a snapshot, a backlog nor a failure to work off.</summary>
-    private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null
+    private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null && _epochsOfRun >= EpochsToConnect
         && Reports.All(report => report is not { Events: > BacklogEvents, Reading.Lag: > 0 });
+
+    /// <summary>Whether copies work off a backlog with deletion vectors. Long epochs would only delay its end.</summary>
+    private bool CatchesUpCheaply => _marksRows && Record.Failures == 0 && ProgressOf(Record) is null
+        && (_epochsOfRun < EpochsToConnect || Reports.Any(report => report is { Events: > 0, Reading.Lag: > 0 }));
 
     private OperatorTrouble? Trouble =>
         _overdue.Values.Select(answer => answer.Trouble).OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
@@ -106,6 +115,7 @@ internal sealed class StreamSilos(
         _followsDatabase = code.Sources.Any(source => source.EventType == typeof(RowChange<DatabaseRow>));
         _hasShortEpochs = _followsDatabase && !code.Outputs.Any(
             output => output is { TakesDeadLetters: false, Sink: ITableOutput or MirrorOutput or SqlSink { IsTable: true } });
+        _marksRows = code.Outputs.Any(output => output.Sink is MirrorOutput { DeletionVectors: true });
         try
         {
             await _driver.RunAsync();
@@ -186,7 +196,7 @@ internal sealed class StreamSilos(
 
     public Task LeftAsync(IReadOnlyList<string> silos)
     {
-        _isNewRun = true;
+        (_isNewRun, _epochsOfRun) = (true, 0);
         return _left = WatchAsync(silos);
     }
 
@@ -199,6 +209,7 @@ internal sealed class StreamSilos(
         // The first epoch of a run is short, so that results resume quickly after a crash.
         var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause
             : _hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0) ? ShortInterval
+            : CatchesUpCheaply ? services.DeletionCosts.IntervalFor(_plan, least: Pause)
             : _followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }) ? LongInterval
             : IsSteady ? _plan.Interval ?? services.DeletionCosts.IntervalFor(_plan, least: EpochInterval)
             : EpochInterval;
@@ -208,6 +219,7 @@ internal sealed class StreamSilos(
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
         (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
+        _epochsOfRun++;
     }
 
     private async Task WatchAsync(IReadOnlyList<string> silos)

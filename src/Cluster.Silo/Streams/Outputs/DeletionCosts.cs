@@ -29,13 +29,13 @@ internal sealed class DeletionCosts
         var vectors = run.Edit.Adopted.Sum(file => (long)file.Deleted!.SizeInBytes + LogBytesPerVector);
         var before = _costs.GetValueOrDefault(key);
         _costs[key] = run.Target.Table.State.WritesVectors
-            ? new(0, 0, vectors)
+            ? new(0, 0, vectors - changed)
             : new(before.Rewritten + rewritten, before.Changed + changed, 0);
     }
 
     /// <summary>Each commit writes a file's whole vector again, however few rows it adds. So large vectors need fewer commits.</summary>
     public TimeSpan IntervalFor(StreamPlan plan, TimeSpan least) => TimeSpan.FromSeconds(
-        Math.Clamp(Of(plan).Sum(table => table.Value.LastVectors) / VectorBytesPerSecond, least.TotalSeconds, MaxIntervalSeconds));
+        Math.Clamp(Of(plan).Sum(table => table.Value.Excess) / VectorBytesPerSecond, least.TotalSeconds, MaxIntervalSeconds));
 
     /// <summary>Recommends deletion vectors for the table that would gain most, or returns null.</summary>
     public string? AdviceFor(StreamPlan plan) => Of(plan)
@@ -60,6 +60,6 @@ internal sealed class DeletionCosts
     private IEnumerable<KeyValuePair<(string Application, string Table), Cost>> Of(StreamPlan plan) =>
         _costs.Where(table => table.Key.Application.Contains($"-{plan.Life:N}", StringComparison.Ordinal));
 
-    /// <summary>In bytes. The first two are totals since the driver began.</summary>
-    private readonly record struct Cost(long Rewritten, double Changed, long LastVectors);
+    /// <summary>The bytes since the driver began, and by how many the last commit's vectors exceeded its changed rows.</summary>
+    private readonly record struct Cost(long Rewritten, double Changed, double Excess);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Formats;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Mirrors;
@@ -21,13 +22,16 @@ internal sealed class KeyedTables(
     /// <summary>Each epoch may rewrite files, so a week of them would fill any store.</summary>
     private const string FileRetention = "interval 10 minutes";
 
+    /// <summary>A compaction commits between two epochs of its table. Otherwise the epoch would lose its files, and run again.</summary>
+    private readonly ConcurrentDictionary<string, SemaphoreSlim> _turns = new(StringComparer.OrdinalIgnoreCase);
+
     public static string ApplicationOf(StreamOutput output) => $"cluster-stream-{output}-{output.Life:N}";
 
     /// <summary>The condition that the row <c>t</c> has the key that the row <c>s</c> has as text, from some column on.</summary>
     public static string Match(IEnumerable<TableColumn> keys, int first = 0) => string.Join(" AND ", keys.Select(
         (key, i) => $"t.{SqlText.Identifier(key.Name)} IS NOT DISTINCT FROM s.c{first + i}::{key.SqlType}"));
 
-    public TableUpkeep NewUpkeep() => new(maintenance, time, logger, statements.MergerFor(StatementAttempt.OfSilo()));
+    public TableUpkeep NewUpkeep() => new(maintenance, time, logger, statements.MergerFor(StatementAttempt.OfSilo()), TurnOf);
 
     /// <summary>Creates a table, unless it exists. Enables deletion vectors on request, also for an existing table.</summary>
     public async Task CreateAsync(string name, TableSchema schema, bool deletionVectors, CancellationToken cancellationToken)
@@ -57,8 +61,18 @@ internal sealed class KeyedTables(
             : throw new TableException($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
 
     /// <inheritdoc cref="ChangeStatements.PublishAsync"/>
-    public Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken) =>
-        Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
+    public async Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken)
+    {
+        await TurnOf(name).WaitAsync(cancellationToken);
+        try
+        {
+            await Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
+        }
+        finally
+        {
+            TurnOf(name).Release();
+        }
+    }
 
     /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>. Call it at most once in a run.</summary>
     public Task DeleteAsync(ChangeRun run, TableColumn[] columns, IReadOnlyCollection<byte[]> keys, CancellationToken cancellationToken)
@@ -90,6 +104,8 @@ internal sealed class KeyedTables(
     public Task RunAsync(ChangeRun run, string statement, CancellationToken cancellationToken) =>
         changes.PrepareAsync(
             (RowChange)StatementParser.Parse(run.Attempt.Order.Question with { Text = statement }), run, cancellationToken);
+
+    private SemaphoreSlim TurnOf(string name) => _turns.GetOrAdd(name, _ => new(1));
 
     private static async Task UseAsync(
         ChangeRun run, IReadOnlyCollection<byte[]> rows, int columns, Func<string, Task> use, CancellationToken cancellationToken)

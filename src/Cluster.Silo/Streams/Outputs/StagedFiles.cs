@@ -60,7 +60,8 @@ internal static class StagedFiles
 
     public static async Task<bool> HasLostAsync(TableSnapshot table, CancellationToken cancellationToken)
     {
-        foreach (var file in ExistIn(table) ? JsonSerializer.Deserialize<TableFile[]>(table.State.Setting(Setting)!)! : [])
+        var staged = ExistIn(table) ? JsonSerializer.Deserialize<TableFile[]>(table.State.Setting(Setting)!)! : [];
+        foreach (var file in staged.Concat(TableFile.VectorsOf(staged)))
         {
             if (await table.Store.FindAsync(table.KeyOf(file), cancellationToken) is null)
                 return true;

@@ -7,9 +7,10 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>
 /// Merges the small files that streams add to a table, rewrites files with many deleted rows, and deletes expired files. No epoch waits.
 /// </summary>
-/// <remarks>A keyed sink gives <c>rewrite</c>, because its files are also written by DuckDB.</remarks>
-internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger, FileRewrite? rewrite = null)
-    : IAsyncDisposable
+/// <remarks>A keyed sink gives <c>rewrite</c>, because its files are also written by DuckDB, and <c>turnOf</c> a table's name.</remarks>
+internal sealed partial class TableUpkeep(
+    TableMaintenance maintenance, TimeProvider time, ILogger logger, FileRewrite? rewrite = null,
+    Func<string, SemaphoreSlim>? turnOf = null) : IAsyncDisposable
 {
     /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
     private const int FilesPerMerge = 10;
@@ -49,7 +50,8 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
 
                 var sparse = rewrite is null ? [] : SparseGroupsOf(table);
                 var small = SmallGroupsAmong(table.Files.Except(sparse.SelectMany(group => group)));
-                await maintenance.MergeAsync(table, [.. small, .. sparse], rewrite ?? DataFileWriter.MergeAsync, token);
+                await maintenance.MergeAsync(
+                    table, [.. small, .. sparse], rewrite ?? DataFileWriter.MergeAsync, turnOf?.Invoke(write.Name), token);
             });
         }
 

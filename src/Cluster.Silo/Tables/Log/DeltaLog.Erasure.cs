@@ -62,7 +62,7 @@ internal sealed partial class DeltaLog
         await Parallel.ForEachAsync(files.Where(file => file.Version <= last && file.Parts == 0), options, async (file, token) =>
         {
             var bytes = await store.ReadAsync(file.File, token);
-            if (BlankStatistics(bytes, IsGone) && !await store.OverwriteAsync(file.File, bytes, token))
+            if (BlankStatistics(bytes, IsGone, IsOutdated) && !await store.OverwriteAsync(file.File, bytes, token))
             {
                 warning = "Old commits were overwritten to erase deleted values, and this store has given them the present time. "
                     + "In Spark and deltalake, read earlier versions of the table by number, and not by timestamp.";
@@ -73,21 +73,34 @@ internal sealed partial class DeltaLog
             // Another writer's checkpoint can also have statistics in a struct, which is not read, and so is not written again.
             var hasStruct = (await store.ReadAsync(file.File, cancellationToken)).AsSpan().IndexOf("stats_parsed"u8) >= 0;
             var actions = await ReadAsync(file, cancellationToken);
-            var erased = actions.Select(one => one.Add is { } add && IsGone(add.Path) ? new() { Add = add with { Stats = null } } : one);
-            if (actions.Any(one => one.Add is { } add && IsGone(add.Path) && (hasStruct || add.Stats is not null)))
+            var erased = actions.Select(Erase).ToList();
+            if (!erased.SequenceEqual(actions) || (hasStruct && actions.Any(one => one.Add is { } add && IsGone(add.Path))))
                 await store.OverwriteAsync(file.File, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
         }
 
         return warning;
 
         bool IsGone(string path) => gone.Contains(Uri.UnescapeDataString(path));
+
+        // A list of staged files has their statistics too.
+        bool IsOutdated(string? staged) => staged is { Length: > 0 } && staged != state.Setting(LogState.StagedSetting);
+
+        LogAction Erase(LogAction action) => action switch
+        {
+            { Add: { } add } when IsGone(add.Path) => new() { Add = add with { Stats = null } },
+            { MetaData.Configuration: { } settings } when IsOutdated(settings.GetValueOrDefault(LogState.StagedSetting)) => new()
+            {
+                MetaData = action.MetaData with { Configuration = settings.Where(one => one.Key != LogState.StagedSetting).ToDictionary() },
+            },
+            _ => action,
+        };
     }
 
     /// <summary>A compaction drops the rows in a deletion vector, whose values the file's statistics have had until then.</summary>
     private static bool DropsRows(RemoveAction? remove) => remove is { DataChange: true } or { DeletionVector: not null };
 
     /// <summary>Keeps the commit's length, which a reader may know from a listing. Returns whether anything has changed.</summary>
-    private static bool BlankStatistics(byte[] commit, Func<string, bool> isGone)
+    private static bool BlankStatistics(byte[] commit, Func<string, bool> isGone, Func<string?, bool> isOutdated)
     {
         var reader = new Utf8JsonReader(commit, new JsonReaderOptions { AllowMultipleValues = true });
         var (path, statistics, isChanged) = ("", (Range?)null, false);
@@ -100,19 +113,27 @@ internal sealed partial class DeltaLog
                 if (name == "stats" && reader.ValueSpan.Length > 1)
                     statistics = (int)reader.TokenStartIndex..(int)reader.BytesConsumed;
             }
+            else if (reader is { CurrentDepth: 3, TokenType: JsonTokenType.PropertyName } && reader.ValueTextEquals(LogState.StagedSetting))
+            {
+                if (reader.Read() && isOutdated(reader.GetString()))
+                    Blank((int)reader.TokenStartIndex..(int)reader.BytesConsumed, "\"\"");
+            }
             else if (reader is { CurrentDepth: 1, TokenType: JsonTokenType.EndObject })
             {
                 if (statistics is { } place && isGone(path))
-                {
-                    commit.AsSpan(place).Fill((byte)' ');
-                    Encoding.UTF8.GetBytes("null", commit.AsSpan(place));
-                    isChanged = true;
-                }
+                    Blank(place, "null");
 
                 (path, statistics) = ("", null);
             }
         }
 
         return isChanged;
+
+        void Blank(Range place, string json)
+        {
+            commit.AsSpan(place).Fill((byte)' ');
+            Encoding.UTF8.GetBytes(json, commit.AsSpan(place));
+            isChanged = true;
+        }
     }
 }
