@@ -15,9 +15,6 @@ internal sealed class StreamSilos(
 {
     private const int BacklogEvents = 20_000;
 
-    /// <summary>In the first epochs of a run, a source may not yet have reported its backlog.</summary>
-    private const int EpochsToConnect = 5;
-
     /// <summary>An epoch's length.</summary>
     private static readonly TimeSpan EpochInterval = TimeSpan.FromSeconds(1);
 
@@ -26,6 +23,9 @@ internal sealed class StreamSilos(
 
     /// <summary>The length while such tables catch up. An epoch then rewrites most files, however many changes it has.</summary>
     private static readonly TimeSpan LongInterval = TimeSpan.FromSeconds(4);
+
+    /// <summary>For this long after a run has begun, a source may not yet have reported its backlog.</summary>
+    private static readonly TimeSpan StartDuration = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
@@ -45,7 +45,7 @@ internal sealed class StreamSilos(
     private bool _followsDatabase;
     private bool _hasShortEpochs;
     private bool _marksRows;
-    private long _epochsOfRun;
+    private long _runBegan;
     private long _ending;
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
@@ -87,13 +87,15 @@ internal sealed class StreamSilos(
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
 
+    private bool IsStarting => services.Time.GetElapsedTime(_runBegan) < StartDuration;
+
     /// <summary>Whether the stream has neither a snapshot, a backlog nor a failure to work off.</summary>
-    private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null && _epochsOfRun >= EpochsToConnect
+    private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null && !IsStarting
         && Reports.All(report => report is not { Events: > BacklogEvents, Reading.Lag: > 0 });
 
     /// <summary>Whether copies work off a backlog with deletion vectors. Long epochs would only delay its end.</summary>
     private bool CatchesUpCheaply => _marksRows && Record.Failures == 0 && ProgressOf(Record) is null
-        && (_epochsOfRun < EpochsToConnect || Reports.Any(report => report is { Events: > 0, Reading.Lag: > 0 }));
+        && (IsStarting || Reports.Any(report => report is { Events: > 0, Reading.Lag: > 0 }));
 
     private OperatorTrouble? Trouble =>
         _overdue.Values.Select(answer => answer.Trouble).OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
@@ -196,7 +198,7 @@ internal sealed class StreamSilos(
 
     public Task LeftAsync(IReadOnlyList<string> silos)
     {
-        (_isNewRun, _epochsOfRun) = (true, 0);
+        (_isNewRun, _runBegan) = (true, services.Time.GetTimestamp());
         return _left = WatchAsync(silos);
     }
 
@@ -219,7 +221,6 @@ internal sealed class StreamSilos(
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
         (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
-        _epochsOfRun++;
     }
 
     private async Task WatchAsync(IReadOnlyList<string> silos)

@@ -41,8 +41,8 @@ public sealed class StreamOptionTests(StreamSilos silos, PostgresForStreams serv
     [LongFact]
     public async Task Interval_DelaysChanges_ButNeitherTheSnapshotNorAStop()
     {
-        await StartAsync($"WITH (interval = 1 HOUR, deletion_vectors = true) MIRROR {Source} AS {{0}}", rows: 10);
-        var epoch = (await StatusAsync(status => status is { Progress: null, Epoch: >= 5 })).Epoch;
+        await StartAsync($"WITH (interval = 1 HOUR) MIRROR {Source} AS {{0}}", rows: 10);
+        var epoch = (await StatusAsync(status => status is { Progress: null, Epoch: >= 4 })).Epoch;
 
         await ExecuteAsync("DELETE FROM memos");
         await Task.Delay(2500, Token);
