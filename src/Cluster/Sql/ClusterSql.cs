@@ -41,6 +41,7 @@ public sealed class ClusterSql
     /// Runs a query and maps each row to a <typeparamref name="T"/>. For a record or class, constructor parameters and properties are
     /// matched to columns by name, ignoring case and underscores. A tuple takes the columns in order. The type can also be
     /// <c>Dictionary&lt;string, object?&gt;</c> or, for a single column, a scalar such as <c>long</c> or <c>string</c>.
+    /// <see cref="SqlTable.Warnings"/> go to stderr.
     /// </summary>
     /// <param name="query">An interpolated string. See <see cref="SqlQuery"/>.</param>
     /// <param name="cancellationToken">Cancels the query.</param>
@@ -50,7 +51,8 @@ public sealed class ClusterSql
     /// </exception>
     public async Task<IReadOnlyList<T>> QueryAsync<T>(SqlQuery query, CancellationToken cancellationToken = default)
     {
-        var (table, _) = await RunAsync(query, asArrow: false, RowMapper<T>.DecimalColumns, cancellationToken).ConfigureAwait(false);
+        var (table, answer) = await RunAsync(query, asArrow: false, RowMapper<T>.DecimalColumns, cancellationToken).ConfigureAwait(false);
+        UnreturnedWarnings.Write(answer.Warnings ?? []);
         return RowMapper<T>.Map(SqlTable.Read(table));
     }
 

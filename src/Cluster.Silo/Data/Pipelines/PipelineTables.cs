@@ -5,6 +5,7 @@ using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
+using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
@@ -15,7 +16,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// <summary>Plans the table reads and writes of pipelines, and commits the writes.</summary>
 internal sealed class PipelineTables(
     TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules, IClusterMembershipService membership,
-    IClusterManifestProvider manifests)
+    IClusterManifestProvider manifests, INamedTables? streams = null)
 {
     /// <exception cref="AccessDeniedException">The job writes a table that the calling program may not write.</exception>
     public async Task CheckCallerAsync(JobSpec spec, CancellationToken cancellationToken)
@@ -42,6 +43,7 @@ internal sealed class PipelineTables(
                 : default;
             var pinned = new Dictionary<(string, long?), TableSnapshot>();
             var (schemas, files) = (new Dictionary<int, TableSchema>(), new Dictionary<int, InputFile[]>());
+            var warnings = new HashSet<string>();
             foreach (var (source, (_, settings)) in plan.Root.Sources().Index().Where(source => source.Item.Settings.Table is not null))
             {
                 var key = (settings.Table!.ToUpperInvariant(), settings.Version);
@@ -49,6 +51,9 @@ internal sealed class PipelineTables(
                     ?? await catalog.ReadAsync(settings.Table, settings.Version, cancellationToken);
                 (schemas[source], files[source]) = (table.Schema, await PinAsync(table, source, cancellationToken));
                 TableBinding.Check(settings.Table, schemas[source], RecordOf(code.Sources[source]));
+                var isWatched = streams is not null && settings.Version is null;
+                if (isWatched && await streams!.FindWarningAsync(settings.Table, table, cancellationToken) is { } warning)
+                    warnings.Add(warning);
             }
 
             if (write is not null && schemas.Count == 0
@@ -58,7 +63,7 @@ internal sealed class PipelineTables(
             }
 
             // The plan of a pipeline without tables must name no type that older silos lack.
-            return (write is null && schemas.Count == 0 ? null : new JobTables(schemas, write, written), files);
+            return (write is null && schemas.Count == 0 ? null : new JobTables(schemas, write, written, [.. warnings]), files);
         }
         catch (Exception e) when (e is TableException or StoreException)
         {

@@ -18,6 +18,7 @@ internal sealed partial class JobTracker
             .GroupBy(text => text.Path, text => text.Bytes, StringComparer.Ordinal)
             .ToDictionary(bytes => bytes.Key, bytes => bytes.Sum(), StringComparer.Ordinal);
         var warnings = _plan.Files.Select(file => WarningOf(file, garbled.GetValueOrDefault(file.Path))).OfType<string>()
+            .Concat(_plan.Tables?.Warnings ?? [])
             .Concat(_maps.Concat(_reduces).SelectMany(task => task.Warnings ?? []).DistinctBy(text => text.Split(JobModels.Example)[0]))
             .ToArray();
         var more = warnings.Length - MaxWarnings;

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Cluster.Client;
 using Cluster.Sql;
 
 namespace Cluster.Data.Pipelines;
@@ -100,6 +101,9 @@ internal static class PipelineJob
             {
                 var result = await data.RunAsync(jobId, options with { Assembly = code.Assembly }, null, cancellationToken)
                     .ConfigureAwait(false);
+                if (counted is null && format is null or ItemFormats.Pages)
+                    UnreturnedWarnings.Write(queries.Warnings.Concat(result.Warnings));
+
                 var ofKeys = writer is { HasTimeKeys: true, IgnoresKinds: false } ? TimeKeys.OldSilos : null;
                 string?[] warnings = [.. queries.Warnings, .. result.Warnings, ofKeys, writer.Warning, columns?.Warning];
                 return result with { Warnings = warnings.OfType<string>().ToArray() };

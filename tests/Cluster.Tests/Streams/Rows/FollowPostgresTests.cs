@@ -96,6 +96,21 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
     }
 
     [LongFact]
+    public async Task Partition_ThatIsDropped_LeavesTheResultWithoutAPerson()
+    {
+        await ExecuteAsync("""
+            CREATE TABLE fees (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE old_fees PARTITION OF fees DEFAULT;
+            CREATE TABLE new_fees PARTITION OF fees FOR VALUES FROM (10) TO (20); INSERT INTO fees VALUES (1), (10)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(id) AS total FROM follow_postgres('shop', 'fees')");
+        await Sql.BecomesAsync($"FROM {Name}", "11");
+
+        await ExecuteAsync("DROP TABLE old_fees; INSERT INTO fees VALUES (12)");
+
+        await Sql.BecomesAsync($"FROM {Name}", "22");
+    }
+
+    [LongFact]
     public async Task Numeric_WidenedWhileAQueryRuns_StopsTheQuery_AndIsNotRounded()
     {
         await ExecuteAsync("CREATE TABLE fees (id int PRIMARY KEY, fee numeric(10, 2)); INSERT INTO fees VALUES (1, 1.25)");

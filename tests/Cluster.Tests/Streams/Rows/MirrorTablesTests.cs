@@ -143,10 +143,12 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         await Sql.RunAsync($"ALTER STREAM {Name} STOP");
 
         await WarnsAsync("doubled", "is stopped");
+        var job = await Silos.Client.Data.ReadTable<Till>("doubled").WriteTableAsync("tills_again", cancellationToken: Token);
+        Assert.Contains("is stopped", Assert.Single(job.Warnings), StringComparison.Ordinal);
     }
 
     [LongFact]
-    public async Task VirtualColumns_AreLeftOut_AndTheSlotSurvivesAFailover()
+    public async Task VirtualColumns_AreLeftOut_AndTheSlotIsReadyForAFailover()
     {
         await RequireVersionAsync(18);
         await ExecuteAsync("CREATE TABLE film (id int PRIMARY KEY, hours int GENERATED ALWAYS AS (id / 60)); INSERT INTO film VALUES (1)");
@@ -158,4 +160,6 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         await FollowsAsync("film", "(SELECT id FROM film) t");
         Assert.Equal(["true"], await QueryAsync("SELECT failover::text FROM pg_replication_slots WHERE NOT temporary"));
     }
+
+    public sealed record Till(int Id);
 }

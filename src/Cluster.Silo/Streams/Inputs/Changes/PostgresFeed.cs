@@ -48,12 +48,14 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
 
             if (Gap is not null)
             {
+                // The results of a query stay as they are during a snapshot, and then lose only the partition's rows.
+                var isRoutine = events.IsAtomic && Gap.EndsWith(ReplicatedTable.LostPartition, StringComparison.Ordinal);
                 yield return events.TakeBatch(Gap);
                 var letter = new DeadLetter(
                     "a gap in the changes", $"{events.Names}, after LSN {new NpgsqlLogSequenceNumber(At.Lsn)}",
                     $"{Gap} Changes may be missing. Skipping this event clears the rows and takes a new snapshot.");
                 (At, Gap) = (new LogPosition { MustClear = true, Time = events.Latest(time.GetUtcNow().UtcDateTime) }, null);
-                yield return new([], At.Write(), events.Behind, letter, NeedsSkip: true);
+                yield return isRoutine ? new([], At.Write(), events.Behind) : new([], At.Write(), events.Behind, letter, NeedsSkip: true);
             }
         }
     }

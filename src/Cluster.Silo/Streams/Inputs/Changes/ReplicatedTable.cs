@@ -14,6 +14,8 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <param name="Unlogged">A message about an unlogged relation, or null.</param>
 internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations, string? Unlogged)
 {
+    public const string LostPartition = "A partition was detached or dropped.";
+
     /// <summary>
     /// The key is the index of the replica identity, or else the primary key. Types with a number below 16384 are built in, and never
     /// change.
@@ -192,7 +194,7 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
                 ? "The stream's publication was altered or dropped, or reset by a restore of the database."
             : before.Columns != now.Columns && before.Files != now.Files ? "A column was altered, and the table was rewritten."
             : before.Labels.Except(now.Labels).Any() ? "A value of an enum was renamed, or a composite type was altered."
-            : before.Partitions.Except(now.Partitions).Any() ? "A partition was detached or dropped."
+            : before.Partitions.Except(now.Partitions).Any() ? LostPartition
             : hasGainedRows ? "A new partition was attached or rewritten, and has rows."
             : null;
     }
