@@ -57,6 +57,24 @@ internal sealed class PostgresServer : IAsyncDisposable
         return server;
     }
 
+    /// <summary>Starts a standby of this server, which streams from the new slot <c>standby</c>.</summary>
+    public async Task<PostgresServer> StartStandbyAsync(params string[] settings)
+    {
+        var (folder, port) = (new TemporaryFolder(), FreePorts.Take(1)[0]);
+        await RunAsync(
+            Path.Combine(FindBinaries()!, "pg_basebackup"), "-d", $"host={_address} port={_port} user=postgres dbname=postgres",
+            "-D", folder.File("data"), "--write-recovery-conf", "--create-slot", "--slot=standby", "--checkpoint=fast", "--no-sync");
+        await OwnAsync(folder);
+        string[] arguments =
+        [
+            "-D", folder.File("data"), "-p", $"{port}", "-h", _address, "-k", folder.Path, "-F",
+            .. settings.SelectMany(setting => new[] { "-c", setting }),
+        ];
+        var standby = new PostgresServer(folder, _file, arguments, _address, port, null);
+        await Eventually.TrueAsync(standby.AnswersAsync, "the standby answers");
+        return standby;
+    }
+
     /// <summary>Pauses a session of this server while an action runs.</summary>
     public async Task PauseSessionAsync(string pid, Func<Task> meanwhile)
     {
@@ -146,7 +164,7 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     /// <summary>PostgreSQL refuses to run as root, so the folder goes to the user that its package creates.</summary>
     private static Task OwnAsync(TemporaryFolder folder) =>
-        Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
+        Environment.UserName == "root" ? RunAsync("chown", "-R", "postgres", folder.Path) : Task.CompletedTask;
 
     private async Task CopyAsync(string from, string to)
     {

@@ -3,6 +3,7 @@ using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Tests.Cli;
 using Cluster.Tests.Streams.Statements;
+using Npgsql;
 
 namespace Cluster.Tests.Streams.Rows;
 
@@ -148,7 +149,7 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
     }
 
     [LongFact]
-    public async Task VirtualColumns_AreLeftOut_AndTheSlotIsReadyForAFailover()
+    public async Task VirtualColumns_AreLeftOut()
     {
         await RequireVersionAsync(18);
         await ExecuteAsync("CREATE TABLE film (id int PRIMARY KEY, hours int GENERATED ALWAYS AS (id / 60)); INSERT INTO film VALUES (1)");
@@ -158,7 +159,40 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         await ExecuteAsync("ALTER TABLE film ADD days int GENERATED ALWAYS AS (id / 1440); UPDATE film SET id = 2");
 
         await FollowsAsync("film", "(SELECT id FROM film) t");
-        Assert.Equal(["true"], await QueryAsync("SELECT failover::text FROM pg_replication_slots WHERE NOT temporary"));
+    }
+
+    [LongFact]
+    public async Task Copy_ContinuesOnAPromotedStandby_WithoutASnapshot()
+    {
+        await RequireVersionAsync(17);
+        await using var first = (await PostgresServer.TryStartAsync("wal_level=logical", "synchronized_standby_slots=standby"))!;
+        await using var second = await first.StartStandbyAsync("wal_level=logical", "sync_replication_slots=on", "hot_standby_feedback=on");
+        var (old, next) = ($"{first.ConnectionString};Database=postgres", $"{second.ConnectionString};Database=postgres");
+        var hosts = new[] { next, old }.Select(server => $"127.0.0.1:{new NpgsqlConnectionStringBuilder(server).Port}");
+        Silos.Connect("pair", $"Host={string.Join(',', hosts)};Username=postgres;Database=postgres");
+        await MigratingShop.ReadSourceAsync(old, "CREATE TABLE seats AS SELECT generate_series(1, 500) AS id");
+        await MigratingShop.ReadSourceAsync(old, "ALTER TABLE seats ADD PRIMARY KEY (id)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('pair', 'seats')");
+        await Sql.BecomesAsync("SELECT count(*) FROM seats", "500");
+
+        // A standby keeps a slot once that has advanced past the standby's own start.
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await MigratingShop.ReadSourceAsync(old, "SELECT pg_log_standby_snapshot(), pg_sleep(0.3)");
+                return await MigratingShop.ReadSourceAsync(next, "SELECT temporary FROM pg_replication_slots") == "temporary\nf";
+            },
+            "the standby has the slot");
+        await MigratingShop.ReadSourceAsync(old, "DELETE FROM seats WHERE id = 1");
+        await Sql.BecomesAsync("SELECT count(*) FROM seats", "499");
+        await first.KillAsync();
+        await MigratingShop.ReadSourceAsync(next, "SELECT pg_promote()");
+        await MigratingShop.ReadSourceAsync(next, "DELETE FROM seats WHERE id = 2");
+
+        await Sql.BecomesAsync("SELECT count(*) FROM seats", "498");
+        Assert.InRange((await StatusAsync(_ => true)).Events, 500, 999);
+        await Sql.RunAsync($"DROP STREAM {Name}");
+        await first.RestartAsync();
     }
 
     public sealed record Till(int Id);

@@ -37,6 +37,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private string? _timeoutSettings;
+    private (string? Host, int Port)? _primary;
 
     public string Name => name;
 
@@ -49,10 +50,17 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         + string.Concat(plan.Name.Take(24).Select(letter => char.IsAsciiLetterOrDigit(letter) ? char.ToLowerInvariant(letter) : '_'))
         + $"_{plan.Life.ToString("N")[16..]}_{source.Slot}";
 
-    public NpgsqlConnection NewConnection() => new(Adjusted(preparedStatements: 16));
+    public NpgsqlConnection NewConnection() => new(Adjusted(preparedStatements: 16).ConnectionString);
 
-    public LogicalReplicationConnection NewReplication() =>
-        new(Adjusted(preparedStatements: 0)) { WalReceiverStatusInterval = TimeSpan.FromMilliseconds(500) };
+    /// <summary>Npgsql replicates from only one host, so this uses the one that <see cref="CheckServerAsync"/> has checked.</summary>
+    public LogicalReplicationConnection NewReplication()
+    {
+        var builder = Adjusted(preparedStatements: 0);
+        if (builder.TargetSessionAttributes is not null && _primary is var (host, port))
+            (builder.Host, builder.Port, builder.TargetSessionAttributes) = (host, port, null);
+
+        return new(builder.ConnectionString) { WalReceiverStatusInterval = TimeSpan.FromMilliseconds(500) };
+    }
 
     /// <exception cref="ClusterException">The server or the user cannot replicate.</exception>
     public async Task CheckServerAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
@@ -63,6 +71,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             throw new ClusterException("Reading changes needs PostgreSQL 13 or later, and the primary server rather than a standby.");
         }
 
+        _primary = (connection.Host, connection.Port);
         _timeoutSettings = await connection.FindAsync(DisableTimeouts, [], cancellationToken) as string;
         if (await connection.FindAsync("SHOW wal_level", [], cancellationToken) is not "logical")
         {
@@ -189,7 +198,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             await Task.Delay(Pause, time, cancellationToken);
     }
 
-    private string Adjusted(int preparedStatements)
+    private NpgsqlConnectionStringBuilder Adjusted(int preparedStatements)
     {
         var builder = new NpgsqlConnectionStringBuilder(connectionString)
         {
@@ -199,7 +208,10 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             Timezone = "UTC",
         };
         builder.Options = $"{builder.Options} {Settings} {_timeoutSettings}";
-        return builder.ConnectionString;
+        if (builder.Host?.Contains(',', StringComparison.Ordinal) == true)
+            builder.TargetSessionAttributes = "primary";
+
+        return builder;
     }
 }
 
