@@ -174,6 +174,30 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
     }
 
     [LongFact]
+    public async Task Purge_WhoseFileIsMergedWithItsMarkedRow_RewritesTheMergedFile()
+    {
+        await CreateAsync(rows: 10);
+        await PublishAsync([], [1]);
+        var (earlier, maintenance) = (await silos.ReadAsync(Name), silos.Get<TableMaintenance>());
+        var merger = silos.Get<TableStatements>().MergerFor(StatementAttempt.OfSilo());
+        await PublishAsync([], [2]);
+
+        // Only the first of these merges finds its file.
+        var purge = await maintenance.PurgeAsync(
+            Name,
+            async (table, files, token) =>
+            {
+                await maintenance.MergeAsync(earlier, [earlier.Files], merger, turn: null, token);
+                return await merger(table, files, token);
+            },
+            Token);
+
+        Assert.Equal((1, true), purge);
+        Assert.Equal(8, Assert.Single((await silos.ReadAsync(Name)).Files).Rows);
+        Assert.Equal(3, FilesOf("*.parquet").Length);
+    }
+
+    [LongFact]
     public async Task Upkeep_RewritesSparseAndOldFiles_AndDeletesOnlyUnusedVectors()
     {
         await CreateAsync(rows: 300, "PARTITIONED BY (Shop)");
