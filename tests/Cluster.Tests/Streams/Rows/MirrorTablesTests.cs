@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cluster.Tests.Streams.Rows;
 
-/// <summary>Which tables a mirror copies, and what their readers are told.</summary>
+/// <summary>Which tables a mirror copies, and which warnings their readers get.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {

@@ -217,7 +217,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
     }
 
     [LongFact]
-    public async Task OddValues_AreLeftOutAfterASkip_OrSetAside_AndQueriesAreTold()
+    public async Task OddValues_AreLeftOutAfterASkip_OrSetAside_AndQueriesGetAWarning()
     {
         await ExecuteAsync("CREATE TABLE odds (id int PRIMARY KEY, n numeric(5)); INSERT INTO odds VALUES (1, 1), (2, 'NaN'), (3, 3)");
         await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'odds')");

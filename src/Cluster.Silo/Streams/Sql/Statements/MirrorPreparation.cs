@@ -106,7 +106,7 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
         return found;
     }
 
-    /// <summary>Creates the new copies, so that a query finds them at once and is told that they are empty. Returns the new plan.</summary>
+    /// <summary>Creates the new copies, so that a query finds them at once, with a warning. Returns the new plan.</summary>
     public async Task<MirrorPlan> AddAsync(
         MirrorPlan plan, IReadOnlyList<TableCopy> present, CheckedCopies found, StatementAttempt attempt, CancellationToken stop)
     {
