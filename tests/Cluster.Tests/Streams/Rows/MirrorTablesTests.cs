@@ -1,4 +1,5 @@
 using Cluster.Cli.Connection;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Tests.Cli;
@@ -131,6 +132,26 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
                 return warnings is "";
             }
         }
+    }
+
+    [LongestFact]
+    public async Task Copies_OfManyQuietTables_WarnOnlyWhileTheLogIsLate()
+    {
+        await ExecuteAsync("CREATE SCHEMA many;" + string.Concat(Enumerable.Range(0, 200).Select(number =>
+            $"CREATE TABLE many.quiet{number} AS SELECT 1 AS id, 'a' AS a; ALTER TABLE many.quiet{number} ADD PRIMARY KEY (id);")));
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'many.*')");
+        await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Following) == 200);
+        await Task.Delay(MirrorStatus.MaxLag * 1.5, Token);
+        await FollowsAsync("quiet199", "many.quiet199");
+
+        var sender = Assert.Single(await QueryAsync("SELECT active_pid::text FROM pg_replication_slots"));
+        await Server.PauseSessionAsync(sender, async () =>
+        {
+            await ExecuteAsync("DELETE FROM many.quiet0");
+            await WarnsAsync("quiet0", "The table quiet0");
+        });
+
+        await FollowsAsync("quiet0", "many.quiet0");
     }
 
     [LongFact]
