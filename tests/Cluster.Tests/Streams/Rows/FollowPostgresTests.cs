@@ -99,13 +99,13 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
     public async Task Partition_ThatIsDropped_LeavesTheResultWithoutAPerson()
     {
         await ExecuteAsync("""
-            CREATE TABLE fees (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE old_fees PARTITION OF fees DEFAULT;
-            CREATE TABLE new_fees PARTITION OF fees FOR VALUES FROM (10) TO (20); INSERT INTO fees VALUES (1), (10)
+            CREATE TABLE dues (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE old_dues PARTITION OF dues DEFAULT;
+            CREATE TABLE new_dues PARTITION OF dues FOR VALUES FROM (10) TO (20); INSERT INTO dues VALUES (1), (10)
             """);
-        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(id) AS total FROM follow_postgres('shop', 'fees')");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(id) AS total FROM follow_postgres('shop', 'dues')");
         await Sql.BecomesAsync($"FROM {Name}", "11");
 
-        await ExecuteAsync("DROP TABLE old_fees; INSERT INTO fees VALUES (12)");
+        await ExecuteAsync("DROP TABLE old_dues; INSERT INTO dues VALUES (12)");
 
         await Sql.BecomesAsync($"FROM {Name}", "22");
     }
