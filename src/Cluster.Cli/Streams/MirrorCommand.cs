@@ -59,9 +59,9 @@ internal sealed class MirrorCommand : CliCommand
             if (status.State != StreamState.Running || status is { HeldAt: not null, IsProblemOfCopies: false })
                 throw Incomplete(status.Problem ?? "The stream was stopped.");
 
-            // The tables have an epoch's rows before the next epoch ends.
+            // A silo of release 0.4.0 lists no copies, and its tables have an epoch's rows only when the next epoch ends.
             copied ??= status is { Progress: null, Stages.Count: > 0 } ? status.Epoch : null;
-            if (status.Epoch > copied)
+            if (status.Epoch > copied || (copied is not null && status.Copies.Count > 0))
                 return Checked(status, [.. _options.CopiesOf(context.Arguments)]);
 
             if ((status.IsProblemOfCopies ? status.Progress : status.Problem ?? status.Progress) is { } note && note != shown)

@@ -61,6 +61,9 @@ internal sealed class StreamSilos(
     /// <summary>Whether the driver waits for its assembly, a source, a sink or an operator, and ends no epoch meanwhile.</summary>
     public bool IsStuck => _problem is not null || Trouble is not null;
 
+    /// <summary>The progress of the last epoch that the sinks have. A record is stored before its results are published.</summary>
+    public string? PublishedProgress { get; private set; }
+
     /// <inheritdoc cref="StreamStatus.Progress"/>
     public string? ProgressOf(StreamRecord record) => _inputs
         .Select((input, source) => input.ProgressAt(record.Parts.GetValueOrDefault(new AssignedPart(source, "changes", null).Key)))
@@ -207,6 +210,8 @@ internal sealed class StreamSilos(
         _losses.Note(Record);
         _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
+
+        PublishedProgress = ProgressOf(Record);
 
         // The first epoch of a run is short, so that results resume quickly after a crash.
         var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause

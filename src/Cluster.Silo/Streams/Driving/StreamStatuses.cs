@@ -24,7 +24,7 @@ internal static class StreamStatuses
         {
             Name = plan.Name,
             Query = plan.Sql,
-            Progress = driver?.ProgressOf(record),
+            Progress = driver?.ProgressOf(record) ?? driver?.PublishedProgress,
             State = record.Phase switch
             {
                 StreamPhase.Running => StreamState.Running,

@@ -78,6 +78,11 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         Assert.InRange((await StatusAsync(_ => true)).Events, 500, 999);
         Assert.Contains("no copy three. It has one.", await FailureOfAsync("three", "--again"), StringComparison.Ordinal);
 
+        await Sql.RunAsync($"DROP STREAM {Name}");
+        await Sql.RunAsync("DROP TABLE one");
+        Assert.Equal("", await FailureOfAsync("one", "--interval", "3600"));
+        Assert.Equal("499", await Sql.TextAsync("SELECT count(*) FROM one"));
+
         async Task<string> FailureOfAsync(params string[] arguments)
         {
             var run = await CliRun.RunAsync(

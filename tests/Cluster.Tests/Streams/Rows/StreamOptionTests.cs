@@ -42,7 +42,11 @@ public sealed class StreamOptionTests(StreamSilos silos, PostgresForStreams serv
     public async Task Interval_DelaysChanges_ButNeitherTheSnapshotNorAStop()
     {
         await StartAsync($"WITH (interval = 1 HOUR) MIRROR {Source} AS {{0}}", rows: 10);
-        var epoch = (await StatusAsync(status => status is { Progress: null, Epoch: >= 4 })).Epoch;
+        await StatusAsync(status => status.Progress is null);
+
+        // The first seconds of a run have short epochs.
+        await Task.Delay(3000, Token);
+        var epoch = (await StatusAsync(_ => true)).Epoch;
 
         await ExecuteAsync("DELETE FROM memos");
         await Task.Delay(2500, Token);
