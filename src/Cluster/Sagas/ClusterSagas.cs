@@ -161,7 +161,7 @@ public sealed partial class ClusterSagas
         catch (Exception failure) when (IsUnanswered(failure, cancellationToken) || failure is OutcomeUnknownException)
         {
             // The check has no effect, so the transaction is retried as after any lost call.
-            scope.Doom(AbortCause.SessionLost);
+            scope.MarkForAbort(AbortCause.SessionLost);
             throw;
         }
 

@@ -34,8 +34,8 @@ public sealed class ProtocolCoreTests
 
         Assert.NotEmpty(types.GetTypes());
 
-        // Messages are exempt, because they need Orleans' serializer attributes.
+        // Messages and their enums are exempt, because they need Orleans' serializer attributes.
         Assert.Empty(types.And().DoNotHaveCustomAttribute(typeof(GenerateSerializerAttribute))
-            .And().HaveDependencyOn("Orleans").GetTypes().Select(type => type.FullName));
+            .And().HaveDependencyOn("Orleans").GetTypes().Where(type => !type.IsEnum).Select(type => type.FullName));
     }
 }

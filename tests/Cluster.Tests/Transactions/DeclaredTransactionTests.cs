@@ -89,7 +89,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
             Session = new SessionId(1, 1),
             Vote = Vote.Yes,
         };
-        var toParticipant = toSequencer with { Vote = null, Standing = Standing.Committed, Asker = "b" };
+        var toParticipant = toSequencer with { Vote = null, InquiryResult = InquiryResult.Committed, Asker = "b" };
 
         var left = silo.GetRequiredService<TransactionRunner>().Messenger.DispatchToSequencers!([toSequencer, toParticipant]);
 

@@ -30,7 +30,7 @@ public sealed class InDoubtTests : IParticipantWatch
         _participant.ResolveNow(Id, TimeSpan.Zero);
         var asked = Assert.Single(_participant.TakeEffects().OfType<AskEffect>());
         Assert.Equal(1, _participant.PromisesInDoubt);
-        _participant.ReceiveReply(new InquiryReply(Id, "b", other, Standing.Refused), TimeSpan.Zero);
+        _participant.ReceiveReply(new InquiryReply(Id, "b", other, InquiryResult.Refused), TimeSpan.Zero);
 
         Assert.Equal("b", asked.Participant);
         Assert.Equal((0, 0), (_participant.OpenPromises, _participant.PromisesInDoubt));

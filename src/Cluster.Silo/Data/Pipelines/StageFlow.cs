@@ -11,7 +11,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
     private readonly List<(Node Node, ChannelOutput Output, int? Target)> _outputs = [];
 
     /// <summary>The consumers of the stage's input pairs, in channel order.</summary>
-    public SortedList<byte, (IGatheringNode Node, Draining Draining)> Drainings { get; } = [];
+    public SortedList<byte, (IGatheringNode Node, PairReceiver Receiver)> Receivers { get; } = [];
 
     /// <summary>The readers of the stage's files, by the number of the source.</summary>
     public SortedList<int, (byte Origin, RecordReader Reader)> Readers { get; } = [];
@@ -41,7 +41,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
         if (node is not GatheringNode<T> gathering)
             node.Connect(this, next);
         else if (code.StageOf(node) == stage)
-            Drainings.Add(code.OriginOf(node), (gathering, gathering.Drain(this, next)));
+            Receivers.Add(code.OriginOf(node), (gathering, gathering.Drain(this, next)));
     }
 
     public override Receiver<T> WriteTable<T>(MapOutput files) => new TableWriting<T>(() => tables!.CreateWriter<T>(), files);

@@ -21,7 +21,7 @@ internal sealed class StageRun
         _flow = flow;
         _partition = partition;
         _cancellationToken = cancellationToken;
-        _flow.Origin = _flow.Drainings.GetKeyAtIndex(0);
+        _flow.Origin = _flow.Receivers.GetKeyAtIndex(0);
     }
 
     /// <summary>A run between two shuffles.</summary>
@@ -47,7 +47,7 @@ internal sealed class StageRun
         if (++_taken % PairsPerCheck == 0)
             _cancellationToken.ThrowIfCancellationRequested();
 
-        if (_flow.Drainings.Count > 1)
+        if (_flow.Receivers.Count > 1)
         {
             while (_channel < key[0])
                 EndChannel();
@@ -55,26 +55,26 @@ internal sealed class StageRun
             key = key[1..];
         }
 
-        _flow.Drainings.GetValueAtIndex(_channel).Draining.Take(key, value);
+        _flow.Receivers.GetValueAtIndex(_channel).Receiver.Take(key, value);
     }
 
     /// <summary>Call it after the last pair.</summary>
     public void Complete()
     {
-        while (_channel < _flow.Drainings.Count)
+        while (_channel < _flow.Receivers.Count)
             EndChannel();
     }
 
     private void EndChannel()
     {
-        var (node, draining) = _flow.Drainings.GetValueAtIndex(_channel++);
+        var (node, receiver) = _flow.Receivers.GetValueAtIndex(_channel++);
         if (!node.IsWhole || _partition == 0)
         {
             // A single-partition node completes only in partition 0, so that counting an empty input produces exactly one 0.
-            draining.Complete();
+            receiver.Complete();
         }
 
-        if (_channel < _flow.Drainings.Count)
-            _flow.Origin = _flow.Drainings.GetKeyAtIndex(_channel);
+        if (_channel < _flow.Receivers.Count)
+            _flow.Origin = _flow.Receivers.GetKeyAtIndex(_channel);
     }
 }

@@ -64,7 +64,7 @@ internal sealed partial class ParticipantHost
                 scope.Joined(new JoinedParticipant(name, services.Silo, done.Session!.Value, 1, access == Access.Write));
                 return done.Value;
             case SessionEndedReply ended:
-                scope.Doom(ended.Cause);
+                scope.MarkForAbort(ended.Cause);
                 throw new TransactionAbortedException(
                     $"Transaction {scope.Context.Id.Name} can't continue: at {name} it {ClusterTransactions.Describe(ended.Cause)}.",
                     ClusterTransactions.Public(ended.Cause));
@@ -82,7 +82,7 @@ internal sealed partial class ParticipantHost
         catch (ClusterException)
         {
             // A retry may reach a quorum.
-            scope.Doom(AbortCause.SessionLost);
+            scope.MarkForAbort(AbortCause.SessionLost);
             throw;
         }
     }
@@ -104,7 +104,7 @@ internal sealed partial class ParticipantHost
             var (cause, why) = answer is SessionEndedReply ended
                 ? (ended.Cause, $"has lent '{item}' to declared transactions")
                 : (AbortCause.SessionLost, "is being activated elsewhere");
-            scope.Doom(cause);
+            scope.MarkForAbort(cause);
             throw new TransactionAbortedException(
                 $"Transaction {scope.Context.Id.Name} can't continue: {name} {why}.", ClusterTransactions.Public(cause));
         }

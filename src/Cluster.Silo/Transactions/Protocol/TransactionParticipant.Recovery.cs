@@ -67,14 +67,14 @@ internal sealed partial class TransactionParticipant
             // writers have forgotten it.
             AfterSync(request, () => WhenBinding(promise, isBinding =>
             {
-                var standing = !isBinding ? Standing.Refused
-                    : _durable.Prepared.ContainsKey(request.Session) ? Standing.Prepared
-                    : _durable.Committed.ContainsKey(request.Session) ? Standing.Committed
-                    : Standing.Refused;
-                Reply(from, new InquiryReply(request.Transaction, _name, request.Session, standing));
+                var result = !isBinding ? InquiryResult.Refused
+                    : _durable.Prepared.ContainsKey(request.Session) ? InquiryResult.Prepared
+                    : _durable.Committed.ContainsKey(request.Session) ? InquiryResult.Committed
+                    : InquiryResult.Refused;
+                Reply(from, new InquiryReply(request.Transaction, _name, request.Session, result));
 
                 // An inquirer without the full writer list cannot decide from "prepared", so reply again after the decision.
-                if (standing == Standing.Prepared
+                if (result == InquiryResult.Prepared
                     && promise is { IsCommitted: null, Prepared: { HasAllWriters: true, Writers.Count: > 2 } })
                 {
                     promise.Asking.Add((from, request));
@@ -85,7 +85,7 @@ internal sealed partial class TransactionParticipant
 
         if (_rules.InquiryEnds && _sessions.TryGetValue(request.Transaction, out var session) && session.Id == request.Session)
             End(session, AbortCause.Refused);
-        Reply(from, new InquiryReply(request.Transaction, _name, request.Session, Standing.Refused));
+        Reply(from, new InquiryReply(request.Transaction, _name, request.Session, InquiryResult.Refused));
     }
 
     /// <summary>Starts resolving a prepared transaction immediately, without waiting for the in-doubt timeout.</summary>
@@ -150,14 +150,14 @@ internal sealed partial class TransactionParticipant
     {
         switch (reply)
         {
-            case InquiryReply { Standing: Standing.Refused }:
+            case InquiryReply { Result: InquiryResult.Refused }:
                 Drop(promise);
                 break;
-            case InquiryReply { Standing: Standing.Prepared }:
+            case InquiryReply { Result: InquiryResult.Prepared }:
                 promise.AlsoPrepared.Add(reply.Participant);
                 ApplyIfAllPromised(promise);
                 break;
-            case InquiryReply { Standing: Standing.Committed } or AppliedReply:
+            case InquiryReply { Result: InquiryResult.Committed } or AppliedReply:
                 Apply(promise);
                 break;
         }
@@ -259,7 +259,7 @@ internal sealed partial class TransactionParticipant
 
     private void OnApplied(CommittedTransaction committed, ParticipantReply reply)
     {
-        if (reply is InquiryReply { Standing: Standing.Prepared })
+        if (reply is InquiryReply { Result: InquiryResult.Prepared })
         {
             if (_durable.Committed.ContainsKey(committed.Session))
                 Emit(new AskEffect(reply.Participant, new CommitRequest(committed.Transaction, reply.Session!.Value, IsAwaited: true)));

@@ -19,11 +19,11 @@ public sealed partial class EventStream<T>
     /// <param name="timeout">How long the stream waits for one attempt, from 1 ms to one hour. The default is 30 seconds.</param>
     public EventStream<TResult> SelectAsync<TResult>(
         Func<T, StreamCall, Task<TResult>> selector, int concurrency = 16, TimeSpan? timeout = null) =>
-        Calling<TResult>(selector, concurrency, timeout);
+        SelectByCalls<TResult>(selector, concurrency, timeout);
 
     /// <inheritdoc cref="SelectAsync{TResult}(Func{T, StreamCall, Task{TResult}}, int, TimeSpan?)"/>
     public EventStream<TResult> SelectAsync<TResult>(Func<T, Task<TResult>> selector, int concurrency = 16, TimeSpan? timeout = null) =>
-        Calling<TResult>(selector, concurrency, timeout);
+        SelectByCalls<TResult>(selector, concurrency, timeout);
 
     /// <summary>
     /// Makes a prediction for each event with the version of a published model that is being served at that moment. The results keep the
@@ -49,7 +49,7 @@ public sealed partial class EventStream<T>
         return new(new PredictNode<T, TRow>(Parts(row) with { Settings = model }));
     }
 
-    private EventStream<TResult> Calling<TResult>(Delegate selector, int concurrency, TimeSpan? timeout)
+    private EventStream<TResult> SelectByCalls<TResult>(Delegate selector, int concurrency, TimeSpan? timeout)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(concurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(concurrency, 10_000);

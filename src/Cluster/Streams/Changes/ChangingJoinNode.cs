@@ -25,7 +25,7 @@ internal sealed class ChangingJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         void Connect<TRow>(int side)
         {
             var (rows, keyOf) = (flow.Rows.Get<TRow>(), (Func<TRow, TKey>)Parts.Functions[side]);
-            flow.Connect(Input<TRow>(side), new Calling<TRow>(row =>
+            flow.Connect(Input<TRow>(side), new ActionReceiver<TRow>(row =>
             {
                 if (output.Sign == 0 || (keyOf(row) is var key && key is null && (side == 1 || _outer == JoinSides.None)))
                     return;
@@ -40,7 +40,7 @@ internal sealed class ChangingJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         }
     }
 
-    public override Draining Drain(Flow flow, Receiver<T> next)
+    public override PairReceiver Drain(Flow flow, Receiver<T> next)
     {
         var (lefts, rights, selector) = (flow.Rows.Get<TLeft>(), flow.Rows.Get<TRight>(), (Func<TLeft, TRight?, T>)Parts.Functions[2]);
         return new Copies(next, pair =>

@@ -17,7 +17,7 @@ internal abstract class ChangingRowsNode<T>(NodeParts parts) : OperatorNode<T>(p
     protected static string FormOf(Type type) => StreamPieces.Hash(StoredTypes.Write([new StoredType(StoredType.Row, type)]));
 
     /// <summary>Passes each copy of a stored row on.</summary>
-    protected sealed class Copies(Receiver<T> next, Action<RowReader> emit) : Draining
+    protected sealed class Copies(Receiver<T> next, Action<RowReader> emit) : PairReceiver
     {
         private readonly RowReader _row = new();
 

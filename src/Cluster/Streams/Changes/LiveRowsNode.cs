@@ -53,7 +53,7 @@ internal sealed class LiveRowsNode<T>(NodeParts parts) : ChangingRowsNode<T>(par
     public override void Feed(StreamFlow flow, EventOutput output)
     {
         var table = Array.IndexOf(JsonSerializer.Deserialize<PostgresTables<bool>>(Parts.Inputs[0].Parts.Settings!)!.Tables, _source.Table);
-        flow.Connect(Input<RowChange<DatabaseRow>>(), new Calling<RowChange<DatabaseRow>>(change =>
+        flow.Connect(Input<RowChange<DatabaseRow>>(), new ActionReceiver<RowChange<DatabaseRow>>(change =>
         {
             if (change.Kind != ChangeKind.Clear)
             {
@@ -74,7 +74,7 @@ internal sealed class LiveRowsNode<T>(NodeParts parts) : ChangingRowsNode<T>(par
         }
     }
 
-    public override Draining Drain(Flow flow, Receiver<T> next)
+    public override PairReceiver Drain(Flow flow, Receiver<T> next)
     {
         var rows = flow.Rows.Get<T>();
         return new Copies(next, row => next.Take(rows.Read(row)));

@@ -69,9 +69,10 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
         new Entering(
             flow, Parts, output, (Func<T, TValue>)Parts.Functions[0], Settings.HasPartitions ? (Func<T, TKey>)Parts.Functions[1] : null));
 
-    public override Draining Drain(Flow flow, Receiver<TResult> next) => new Ranked((StreamFlow)flow, this, next);
+    public override PairReceiver Drain(Flow flow, Receiver<TResult> next) => new Ranked((StreamFlow)flow, this, next);
 
-    private sealed class Entering(Flow flow, NodeParts parts, MapOutput output, Func<T, TValue> by, Func<T, TKey>? per) : Feeding<T>(output)
+    private sealed class Entering(Flow flow, NodeParts parts, MapOutput output, Func<T, TValue> by, Func<T, TKey>? per)
+        : PairEmitter<T>(output)
     {
         private readonly Codec<TKey> _partitions = CodecSet.ForEquality<TKey>(parts.LayoutOf(StoredType.Key));
         private readonly SortKey<T, TValue> _value = new(CodecSet.ForEquality<TValue>(), by, descending: true);
@@ -91,7 +92,7 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
         }
     }
 
-    private sealed class Ranked(StreamFlow flow, TopNode<TValue, TKey, T, TResult> node, Receiver<TResult> next) : Draining
+    private sealed class Ranked(StreamFlow flow, TopNode<TValue, TKey, T, TResult> node, Receiver<TResult> next) : PairReceiver
     {
         private readonly Delegate? _selector = node.Parts.Functions.ElementAtOrDefault(node.KeySelectors.Count());
 

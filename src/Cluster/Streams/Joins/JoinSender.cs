@@ -17,7 +17,7 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
 
     private ItemTime Time => isDated ? flow.Time : default;
 
-    public void Connect<TItem>(Node<TItem> input, Action<TItem> take) => flow.Connect(input, new Calling<TItem>(take));
+    public void Connect<TItem>(Node<TItem> input, Action<TItem> take) => flow.Connect(input, new ActionReceiver<TItem>(take));
 
     /// <summary>Sends the events of an input.</summary>
     /// <param name="input">The input.</param>

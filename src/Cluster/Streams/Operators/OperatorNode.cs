@@ -68,6 +68,6 @@ internal abstract class OperatorNode<T>(NodeParts parts) : GatheringNode<T>(part
 
     public sealed override void Feed(Flow flow, MapOutput output) => Feed((StreamFlow)flow, ((EdgeOutput)output).Events!);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) =>
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) =>
         throw new NotSupportedException("An operator's state emits its results itself.");
 }

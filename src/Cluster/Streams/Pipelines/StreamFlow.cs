@@ -15,7 +15,7 @@ internal sealed class StreamFlow : Flow
     private readonly List<ResultBuffer> _outputs = [];
     private readonly long[] _watermarks;
     private readonly long[] _markedClocks;
-    private Func<Draining>? _drain;
+    private Func<PairReceiver>? _drain;
     private Action<byte[]>? _late;
     private long _watermark;
     private List<TimeWindow> _markedWindows = WithoutWindow;
@@ -158,26 +158,26 @@ internal sealed class StreamFlow : Flow
     {
         SetSign(sign, regroupSign);
         _setAsideInRebuild = sign == 0 ? _setAsideInRebuild : regroupSign == 0 ? [] : null;
-        Draining? draining = null;
+        PairReceiver? receiver = null;
         for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
         {
             if (pair.BeginsWindow)
             {
-                draining?.Complete();
+                receiver?.Complete();
                 var window = pair.Window;
                 Windows = window.HasRows ? WithoutWindow : [window with { Merges = false }];
                 Time = new ItemTime(window.HasRows ? window.Start : window.End - 1, window.Kind, 0, _watermark);
                 Stamper?.BeginWindow(window, sign);
-                draining = window.HasRows ? null : _drain?.Invoke();
+                receiver = window.HasRows ? null : _drain?.Invoke();
             }
 
             if (pair.Window.HasRows)
                 TakeLate(pair.Window, pair.Key, pair.Value);
 
-            draining?.Take(pair.Key, pair.Value);
+            receiver?.Take(pair.Key, pair.Value);
         }
 
-        draining?.Complete();
+        receiver?.Complete();
         Windows = WithoutWindow;
     }
 

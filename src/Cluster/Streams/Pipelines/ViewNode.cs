@@ -103,11 +103,11 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
                 (StreamFlow)flow, output, Rows(flow),
                 Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Repeating(Rows(flow), next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Repeating(Rows(flow), next);
 
     private Codec<T> Rows(Flow flow) => flow.Rows.Get<T>(Parts.LayoutOf(StoredType.Row));
 
-    private sealed class Keeping(StreamFlow flow, MapOutput output, Codec<T> rows, long? keep) : Feeding<T>(output)
+    private sealed class Keeping(StreamFlow flow, MapOutput output, Codec<T> rows, long? keep) : PairEmitter<T>(output)
     {
         /// <summary>The number of steps per retention period. Rows expire in steps because each window needs its own table.</summary>
         private const int Steps = 16;
@@ -131,7 +131,7 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
         }
     }
 
-    private sealed class Repeating(Codec<T> rows, Receiver<T> next) : Draining
+    private sealed class Repeating(Codec<T> rows, Receiver<T> next) : PairReceiver
     {
         private readonly RowReader _row = new();
 

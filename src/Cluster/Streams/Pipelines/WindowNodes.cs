@@ -118,7 +118,7 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
 
     public override void Feed(Flow flow, MapOutput output) => Within((StreamFlow)flow).Feed(flow, output);
 
-    public override Draining Drain(Flow flow, Receiver<TResult> next) => Within((StreamFlow)flow).Drain(flow, next);
+    public override PairReceiver Drain(Flow flow, Receiver<TResult> next) => Within((StreamFlow)flow).Drain(flow, next);
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => _any.Fold(key, left, right);
 
@@ -150,7 +150,7 @@ internal sealed class WindowDistinctNode<T>(NodeParts parts) : GatheringNode<T>(
     public override void Feed(Flow flow, MapOutput output) =>
         _any.Feed(flow, ((StreamFlow)flow).Code.Timelines.KeepsTime(this) ? new Dating((StreamFlow)flow, output) : output);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Dated((StreamFlow)flow, _any.Drain(flow, next));
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Dated((StreamFlow)flow, _any.Drain(flow, next));
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => Math.Min(left, right);
 
@@ -159,7 +159,7 @@ internal sealed class WindowDistinctNode<T>(NodeParts parts) : GatheringNode<T>(
         public override void Emit(ReadOnlySpan<byte> key, long value) => output.Emit(key, flow.Time.Ticks - Offset);
     }
 
-    private sealed class Dated(StreamFlow flow, Draining items) : Draining
+    private sealed class Dated(StreamFlow flow, PairReceiver items) : PairReceiver
     {
         public override void Take(ReadOnlySpan<byte> key, long value)
         {

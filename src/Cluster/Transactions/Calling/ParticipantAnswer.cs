@@ -22,7 +22,7 @@ internal sealed record ParticipantAnswer
     public AbortCause? Cause { get; init; }
 
     [Id(5)]
-    public Standing? Standing { get; init; }
+    public InquiryResult? InquiryResult { get; init; }
 
     [Id(6)]
     public bool IsApplied { get; init; }
@@ -74,7 +74,7 @@ internal sealed record ParticipantAnswer
             AppliedReply => answer with { IsApplied = true },
             OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value, CanLend = operation.CanLend },
             SessionEndedReply ended => answer with { IsEnded = true, Cause = ended.Cause },
-            InquiryReply inquiry => answer with { Standing = inquiry.Standing },
+            InquiryReply inquiry => answer with { InquiryResult = inquiry.Result },
             _ => throw new ArgumentException($"A {reply.GetType().Name} cannot be sent.", nameof(reply)),
         };
     }
@@ -82,7 +82,7 @@ internal sealed record ParticipantAnswer
     public ParticipantReply ToReply() => this switch
     {
         { Vote: { } vote } => new VoteReply(Transaction, Participant, Session, vote, Cause),
-        { Standing: { } standing } => new InquiryReply(Transaction, Participant, Session, standing),
+        { InquiryResult: { } result } => new InquiryReply(Transaction, Participant, Session, result),
         { Operation: { } operation, Refusal: null } =>
             new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
         { IsEnded: true } => new SessionEndedReply(Transaction, Participant, Session, Cause ?? AbortCause.SessionLost),

@@ -23,7 +23,7 @@ internal sealed record VoteReply(TransactionId Transaction, string Participant, 
 internal sealed record AppliedReply(TransactionId Transaction, string Participant, SessionId? Session)
     : ParticipantReply(Transaction, Participant, Session);
 
-internal sealed record InquiryReply(TransactionId Transaction, string Participant, SessionId? Session, Standing Standing)
+internal sealed record InquiryReply(TransactionId Transaction, string Participant, SessionId? Session, InquiryResult Result)
     : ParticipantReply(Transaction, Participant, Session);
 
 /// <summary>An item's committed value and version.</summary>

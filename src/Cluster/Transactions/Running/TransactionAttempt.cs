@@ -104,8 +104,8 @@ internal sealed class TransactionAttempt
             _record.Asked(failure is null ? null
                 : failure is TransactionAbortedException { Cause: TransactionAbortCause.CallFailed } ? AbortCause.CallFailed
                 : AbortCause.Requested);
-            if (enlistments.Doom is { } doom)
-                coordinator.Abort(doom);
+            if (enlistments.AbortCause is { } marked)
+                coordinator.Abort(marked);
             else if (enlistments.IsUnfinished)
                 coordinator.Abort();
             else if (failure is not null)
@@ -115,7 +115,7 @@ internal sealed class TransactionAttempt
             else
                 coordinator.Commit();
         });
-        return failure is null && enlistments is { IsUnfinished: true, Doom: null }
+        return failure is null && enlistments is { IsUnfinished: true, AbortCause: null }
             ? new InvalidOperationException(
                 $"Transaction {Id.Name} was aborted: its code, or a grain that it called, returned while its own calls were in progress. "
                 + $"Await every call that is made in a transaction.")
@@ -144,7 +144,7 @@ internal sealed class TransactionAttempt
         Do(coordinator =>
         {
             Count(enlistments, coordinator);
-            coordinator.Abort(enlistments.Doom ?? cause);
+            coordinator.Abort(enlistments.AbortCause ?? cause);
         });
     }
 

@@ -15,7 +15,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string, SessionId), JoinedParticipant> _joined = [];
     private List<ObservedItem>? _observed;
-    private AbortCause? _doom;
+    private AbortCause? _abortCause;
     private bool _isUnfinished;
     private string? _failedCall;
     private Exception? _failure;
@@ -127,7 +127,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             if (watched is not null)
                 _pending!.Remove(watched);
             if (isLost)
-                _doom ??= AbortCause.SessionLost;
+                _abortCause ??= AbortCause.SessionLost;
         }
 
         if (enlistments is not null)
@@ -190,10 +190,10 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         NonGrain!.Add(participant);
     }
 
-    public void Doom(AbortCause cause)
+    public void MarkForAbort(AbortCause cause)
     {
         lock (_gate)
-            _doom ??= cause;
+            _abortCause ??= cause;
     }
 
     /// <summary>
@@ -233,12 +233,12 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             var isFirst = !_isClosed;
             _isClosed = true;
             if (!isFirst
-                || (_joined.Count == 0 && _observed is null && _doom is null && _failedCall is null && !_isUnfinished && _calls == 0))
+                || (_joined.Count == 0 && _observed is null && _abortCause is null && _failedCall is null && !_isUnfinished && _calls == 0))
             {
                 return Enlistments.None;
             }
             return new Enlistments(
-                [.. _joined.Values], _observed is null ? [] : [.. _observed], _doom, _isUnfinished || _calls > 0, _failedCall);
+                [.. _joined.Values], _observed is null ? [] : [.. _observed], _abortCause, _isUnfinished || _calls > 0, _failedCall);
         }
     }
 
@@ -253,7 +253,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
                     Count(joined);
                 if (enlistments.Observed.Length > 0)
                     (_observed ??= []).AddRange(enlistments.Observed);
-                _doom ??= enlistments.Doom;
+                _abortCause ??= enlistments.AbortCause;
                 _isUnfinished |= enlistments.IsUnfinished;
                 _failedCall ??= enlistments.FailedCall;
                 return;

@@ -17,9 +17,9 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Carrying(flow, output, Limit));
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Arriving(flow, Limit, next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Arriving(flow, Limit, next);
 
-    private sealed class Carrying(Flow flow, MapOutput output, long limit) : Feeding<T>(output)
+    private sealed class Carrying(Flow flow, MapOutput output, long limit) : PairEmitter<T>(output)
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly Dictionary<byte, long> _taken = [];
@@ -43,7 +43,7 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
         }
     }
 
-    private sealed class Arriving(Flow flow, long limit, Receiver<T> next) : Draining
+    private sealed class Arriving(Flow flow, long limit, Receiver<T> next) : PairReceiver
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowReader _row = new();

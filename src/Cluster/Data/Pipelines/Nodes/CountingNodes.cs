@@ -7,9 +7,9 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Counting(output));
 
-    public override Draining Drain(Flow flow, Receiver<long> next) => new Totalling(flow, next);
+    public override PairReceiver Drain(Flow flow, Receiver<long> next) => new Totalling(flow, next);
 
-    private sealed class Counting : Feeding<T>
+    private sealed class Counting : PairEmitter<T>
     {
         public Counting(MapOutput output)
             : base(output) => Key.Write((byte)0);
@@ -17,7 +17,7 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
         public override void Take(T item) => Emit();
     }
 
-    private sealed class Totalling(Flow flow, Receiver<long> next) : Draining
+    private sealed class Totalling(Flow flow, Receiver<long> next) : PairReceiver
     {
         private long _count;
 
@@ -35,9 +35,9 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
 /// <summary><see cref="Dataset{T}.CountByKey"/>: produces each distinct item with its count.</summary>
 internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyValuePair<T, long>>(parts)
 {
-    public override Draining Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => Merged(new Counted(flow, Keys(flow), next));
+    public override PairReceiver Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => Merged(new Counted(flow, Keys(flow), next));
 
-    private sealed class Counted(Flow flow, Codec<T> keys, Receiver<KeyValuePair<T, long>> next) : Draining
+    private sealed class Counted(Flow flow, Codec<T> keys, Receiver<KeyValuePair<T, long>> next) : PairReceiver
     {
         private readonly RowReader _key = new();
 
@@ -59,9 +59,9 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyVal
 /// <summary><see cref="Dataset{T}.Distinct"/>.</summary>
 internal sealed class DistinctNode<T>(NodeParts parts) : ItemKeyNode<T, T>(parts)
 {
-    public override Draining Drain(Flow flow, Receiver<T> next) => Merged(new Single(flow, Keys(flow), next));
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => Merged(new Single(flow, Keys(flow), next));
 
-    private sealed class Single(Flow flow, Codec<T> keys, Receiver<T> next) : Draining
+    private sealed class Single(Flow flow, Codec<T> keys, Receiver<T> next) : PairReceiver
     {
         private readonly RowReader _key = new();
 
@@ -89,9 +89,9 @@ internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode
     protected Codec<T> Keys(Flow flow) =>
         Parts.IgnoresKinds ? new TimeKeys.Halves<T>(flow) : flow.Keys.GetWhole<T>(Parts.LayoutOf(StoredType.Key));
 
-    protected Draining Merged(Draining keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(keys) : keys;
+    protected PairReceiver Merged(PairReceiver keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(keys) : keys;
 
-    private class OfItems(Codec<T> keys, MapOutput output) : Feeding<T>(output)
+    private class OfItems(Codec<T> keys, MapOutput output) : PairEmitter<T>(output)
     {
         public sealed override void Take(T item)
         {

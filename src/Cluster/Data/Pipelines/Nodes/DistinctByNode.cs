@@ -15,9 +15,9 @@ internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Choosing(flow, next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Choosing(flow, next);
 
-    private sealed class Offering(Flow flow, MapOutput output, Codec<TKey> keys, Func<T, TKey> selector) : Feeding<T>(output)
+    private sealed class Offering(Flow flow, MapOutput output, Codec<TKey> keys, Func<T, TKey> selector) : PairEmitter<T>(output)
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly LeastPairs _first = new(output);
@@ -36,7 +36,7 @@ internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T
         public override void Complete() => _first.Flush();
     }
 
-    private sealed class Choosing(Flow flow, Receiver<T> next) : Draining
+    private sealed class Choosing(Flow flow, Receiver<T> next) : PairReceiver
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowReader _row = new();

@@ -25,7 +25,7 @@ internal interface IGatheringNode
 /// <summary>
 /// Converts a partition's folded pairs, which arrive in key order, to items. Calls <see cref="Flow.Begin"/> before it emits a key's items.
 /// </summary>
-internal abstract class Draining
+internal abstract class PairReceiver
 {
     public abstract void Take(ReadOnlySpan<byte> key, long value);
 
@@ -48,7 +48,7 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
     public virtual int PlaceLength(ReadOnlySpan<byte> key) => key.Length;
 
     /// <summary>Creates the converter from folded pairs to items for the receiver.</summary>
-    public abstract Draining Drain(Flow flow, Receiver<T> next);
+    public abstract PairReceiver Drain(Flow flow, Receiver<T> next);
 
     /// <summary>Connected by the flow, which has the pairs.</summary>
     public sealed override void Connect(Flow flow, Receiver<T> next) =>
@@ -60,7 +60,7 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
 }
 
 /// <summary>Converts input items to pairs.</summary>
-internal abstract class Feeding<T>(MapOutput output) : Receiver<T>
+internal abstract class PairEmitter<T>(MapOutput output) : Receiver<T>
 {
     protected RowWriter Key { get; } = new();
 

@@ -40,7 +40,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^ItemAggregates<T>.TailBytes..]);
 
-    public override Draining Drain(Flow flow, Receiver<TResult> next) => new Grouped(
+    public override PairReceiver Drain(Flow flow, Receiver<TResult> next) => new Grouped(
         flow, Hashes(flow), flow.Keys.Get<TKey>(Parts.LayoutOf(StoredType.Key)), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
 
     private CallHashes Hashes(Flow flow) => new(Written ?? Parts.Functions[1], flow);
@@ -48,7 +48,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
     private sealed class Grouping(
         Flow flow, MapOutput output, CallHashes hashes, Codec<TKey> keys, Codec<TKey>? withKinds, Func<T, TKey> keySelector,
         Func<Group<TKey, T>, TResult> resultSelector)
-        : Feeding<T>(output)
+        : PairEmitter<T>(output)
     {
         private readonly ItemAggregates<T> _aggregates = new(flow, output, hashes);
 
@@ -100,7 +100,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     private sealed class Grouped(
         Flow flow, CallHashes hashes, Codec<TKey> keys, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next)
-        : Draining
+        : PairReceiver
     {
         private readonly FoldedAggregates<T> _aggregates = new(flow, hashes);
         private readonly RowReader _reader = new();

@@ -25,11 +25,11 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Matching(flow, Parts, Selector, IsOuter, next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Matching(flow, Parts, Selector, IsOuter, next);
 
     private sealed class Side<TItem>(
         Flow flow, NodeParts parts, MapOutput output, Codec<TKey> keys, Func<TItem, TKey> selector, byte side, bool keepsNull)
-        : Feeding<TItem>(output)
+        : PairEmitter<TItem>(output)
     {
         private readonly Codec<TItem> _rows = flow.Rows.Get<TItem>(parts.LayoutOf(side == 0 ? StoredType.Left : StoredType.Right));
 
@@ -51,7 +51,8 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
         }
     }
 
-    private sealed class Matching(Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next) : Draining
+    private sealed class Matching(Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next)
+        : PairReceiver
     {
         private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>(parts.LayoutOf(StoredType.Left));
         private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>(parts.LayoutOf(StoredType.Right));

@@ -52,9 +52,9 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
         flow.Connect(Input<T>(), new Sorting(flow, output, keys, _settings));
     }
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Sorted(flow, next, _settings.Limit ?? long.MaxValue);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Sorted(flow, next, _settings.Limit ?? long.MaxValue);
 
-    private sealed class Sorting(Flow flow, MapOutput output, SortKey<T>[] keys, OrderSettings settings) : Feeding<T>(output)
+    private sealed class Sorting(Flow flow, MapOutput output, SortKey<T>[] keys, OrderSettings settings) : PairEmitter<T>(output)
     {
         private static readonly Comparer<byte[]> LastFirst = Comparer<byte[]>.Create(
             (left, right) => right.AsSpan().SequenceCompareTo(left));
@@ -98,7 +98,7 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
         }
     }
 
-    private sealed class Sorted(Flow flow, Receiver<T> next, long limit) : Draining
+    private sealed class Sorted(Flow flow, Receiver<T> next, long limit) : PairReceiver
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowReader _row = new();

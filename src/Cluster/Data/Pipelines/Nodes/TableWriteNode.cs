@@ -25,9 +25,9 @@ internal sealed class TableWriteNode<T>(NodeParts parts) : GatheringNode<string>
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), flow.WriteTable<T>(output));
 
-    public override Draining Drain(Flow flow, Receiver<string> next) => new Listing(next);
+    public override PairReceiver Drain(Flow flow, Receiver<string> next) => new Listing(next);
 
-    private sealed class Listing(Receiver<string> next) : Draining
+    private sealed class Listing(Receiver<string> next) : PairReceiver
     {
         public override void Take(ReadOnlySpan<byte> key, long value) => next.Take(Encoding.UTF8.GetString(key));
 

@@ -35,7 +35,7 @@ internal static class TimeKeys
     }
 
     /// <summary>Sums the counts of keys with equal first <see cref="Halves{T}"/>, and keeps the last key.</summary>
-    internal sealed class Merging(Draining next) : Draining
+    internal sealed class Merging(PairReceiver next) : PairReceiver
     {
         private readonly RowWriter _key = new();
         private long _count;

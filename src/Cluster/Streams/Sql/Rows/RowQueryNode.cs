@@ -45,7 +45,7 @@ internal class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
             if (input is not Node<T> items)
                 return;
 
-            flow.Connect(items, new Calling<T>(item =>
+            flow.Connect(items, new ActionReceiver<T>(item =>
             {
                 var (table, row) = convert(item);
                 flow.Run.Sql!.Keeps(row.Row.Length);

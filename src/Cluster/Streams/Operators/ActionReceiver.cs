@@ -3,7 +3,7 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>A receiver that passes each item to a function.</summary>
-internal sealed class Calling<T>(Action<T> take) : Receiver<T>
+internal sealed class ActionReceiver<T>(Action<T> take) : Receiver<T>
 {
     public override void Take(T item) => take(item);
 
