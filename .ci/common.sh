@@ -19,11 +19,16 @@ part() {
   times+=("$(printf '%5d s  %s' $((SECONDS - began)) "$1")")
 }
 
+# A test must not skip for lack of a tool that this run has. The argument is a regular expression for the reasons of such skips.
+forbidden_skips=${CLUSTER_FORBIDDEN_SKIPS:-}
+forbid_skips() { forbidden_skips="${forbidden_skips:+$forbidden_skips|}$1"; }
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
 # Debian packages of what the tests use beyond the .NET SDK.
 install_servers() {
   echo "== what the tests use beyond the SDK"
+  forbid_skips 'install the package|Install the package|It needs the package|No Chromium|It needs Gnumeric|is not on the PATH'
   local wanted=()
   command -v redis-server >/dev/null || command -v valkey-server >/dev/null || wanted+=(redis-server)
   ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || command -v initdb >/dev/null || wanted+=(postgresql)
@@ -64,6 +69,8 @@ install_referees() {
   mapfile -t packages <.ci/referees.txt
   micromamba create -yq -p "$results/referees" -c conda-forge "${packages[@]}" "$@"
   export CLUSTER_PYTHON="$results/referees/bin/python"
+  forbid_skips 'It needs CLUSTER_PYTHON|It needs the module (deltalake|duckdb|networkx|pgcli|pyroaring) '
+  [ $# -eq 0 ] || forbid_skips 'It needs the module' # .ci/full adds the remaining ones.
 }
 
 # asyncpg, ADBC and node-postgres. conda-forge has the first two only for an older Python than the referees'.
@@ -72,10 +79,12 @@ install_drivers() {
   if [ -z "${CLUSTER_DRIVERS_PYTHON:-}" ] && command -v micromamba >/dev/null; then
     micromamba create -yq -p "$results/drivers" -c conda-forge python=3.10 asyncpg adbc-driver-postgresql importlib_resources pyarrow
     export CLUSTER_DRIVERS_PYTHON="$results/drivers/bin/python"
+    forbid_skips 'It needs CLUSTER_DRIVERS_PYTHON'
   fi
   if [ -z "${CLUSTER_DRIVERS_NODE:-}" ] && command -v npm >/dev/null; then
     npm install --prefix "$results/node" --silent --no-audit --no-fund --ignore-scripts --prefer-offline pg@8
     export CLUSTER_DRIVERS_NODE=node NODE_PATH="$results/node/node_modules"
+    forbid_skips 'It needs CLUSTER_DRIVERS_NODE'
   fi
 }
 
@@ -86,10 +95,12 @@ install_object_stores() {
   if ! command -v weed >/dev/null && command -v micromamba >/dev/null; then
     micromamba create -yq -p "$results/objects" -c conda-forge seaweedfs minio-server rclone
     export PATH="$PATH:$results/objects/bin"
+    forbid_skips 'It needs (weed|minio|rclone) on the PATH'
   fi
   if ! command -v azurite-blob >/dev/null && command -v npm >/dev/null; then
     npm install --prefix "$results/azurite" --silent --no-audit --no-fund --ignore-scripts --prefer-offline azurite@3.35
     export PATH="$PATH:$results/azurite/node_modules/.bin"
+    forbid_skips 'It needs azurite-blob on the PATH'
   fi
 }
 
@@ -106,6 +117,7 @@ find_libstdcxx() {
   if grep -qs GLIBCXX_3.4.32 /usr/lib/*/libstdc++.so.6 || ! command -v micromamba >/dev/null; then return 0; fi
   if micromamba create -yq -p "$results/libstdcxx" -c conda-forge 'libstdcxx>=13'; then
     export LD_LIBRARY_PATH="$results/libstdcxx/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+    forbid_skips 'native library cannot be loaded'
   fi
 }
 
@@ -155,9 +167,17 @@ precompile() {
   .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."
 }
 
+# Prints a line for each test that skipped for a forbidden reason. Tests under Wine cannot use the tools of Linux.
+list_forbidden_skips() {
+  find "$results" -name '*.trx' ! -name 'wine-*' | xargs -r cat | awk -v reasons="$forbidden_skips" '
+    /<UnitTestResult / { skipped = /outcome="NotExecuted"/; match($0, /testName="[^"]*"/); name = substr($0, RSTART + 10, RLENGTH - 11); next }
+    /<\/UnitTestResult>|<\/Results>/ { skipped = 0 }
+    skipped && reasons != "" && $0 ~ reasons { gsub(/^ *|<[^>]*>/, ""); print "skipped without its tool: " name ": " $0; skipped = 0 }'
+}
+
 # Prints what failed and "N passed, N failed, N skipped" from the result files, and ends the script with 0 if all passed.
 report() {
-  local passed failed skipped missing
+  local passed failed skipped missing forbidden
   files() { find "$results" -name '*.trx'; }
   count() { files | xargs -r cat | grep -o '<Counters [^>]*' | grep -o " $1=\"[0-9]*" | grep -o '[0-9]*$' | awk '{ n += $1 } END { print n + 0 }'; }
   echo "== the slowest classes, in seconds of all their tests"
@@ -184,6 +204,10 @@ report() {
       if (/<\/ErrorInfo>/ && !tests[error]++) first[error] = name
     }
     END { for (error in tests) printf "%d failed like %s\n%s", tests[error], first[error], error }' || true
+  mapfile -t forbidden < <(list_forbidden_skips)
+  [ "${#forbidden[@]}" -eq 0 ] || printf '%s\n' "${forbidden[@]}"
+  failed=$((failed + ${#forbidden[@]}))
+  skipped=$((skipped - ${#forbidden[@]}))
   if [ "$status" -ne 0 ] && [ "$failed" -eq 0 ]; then
     echo "dotnet test ended with exit code $status"
     failed=1
