@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -34,13 +35,20 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      # Without micromamba, the tests that compare with Python's libraries skip.
+      # .ci/run installs other programs with npm and micromamba. Without those two, their tests skip.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - name: Build and test
-        run: .ci/run
+        env:
+          CLUSTER_FORBIDDEN_SKIPS: CLUSTER_FOURTH_RELEASE
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          .ci/run
       - name: Pack for Linux, Windows and macOS
         run: dotnet pack Cluster.sln --output artifacts/packages -p:ContinuousIntegrationBuild=true -p:AllPlatforms=true
       - uses: actions/upload-artifact@v4
