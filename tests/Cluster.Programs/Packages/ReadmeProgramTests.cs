@@ -34,8 +34,8 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
     {
         var programs = CSharp().Matches(
             await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), TestContext.Current.CancellationToken));
-        Assert.Equal(4, programs.Count); // Cluster.Guides compiles the first, and AspireSolutionTests runs the second.
-        var (ofClient, ofSilo) = (programs[2].Groups[1].Value, programs[3].Groups[1].Value);
+        Assert.Equal(3, programs.Count); // AspireSolutionTests runs the second.
+        var (ofClient, ofSilo) = (programs[0].Groups[1].Value, programs[2].Groups[1].Value);
         Assert.Contains(Storage, ofSilo);
         await _libraries.PackAsync("Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo");
         var client = await _libraries.BuildAsync("Client", "Cluster.Client", ofClient);
@@ -55,7 +55,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         try
         {
             // The output must contain no log lines.
-            Assert.Equal("Only one process runs this at a time.", (await PackedLibraries.DotnetAsync(elsewhere, variables, client)).Trim());
+            Assert.Equal("Rome leads with 45.", (await PackedLibraries.DotnetAsync(elsewhere, variables, client)).Trim());
             Assert.Contains("Silos of this cluster: 2", await PackedLibraries.DotnetAsync(elsewhere, variables, member));
         }
         finally
