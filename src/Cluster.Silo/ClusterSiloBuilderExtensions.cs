@@ -186,7 +186,8 @@ public static class ClusterSiloBuilderExtensions
         var (min, max) = (membership.MinProbeTimeout, membership.MaxProbeTimeout);
         membership.ProbeTimeout = own * 2;
         var (hasMin, hasMax) = (membership.MinProbeTimeout == min, membership.MaxProbeTimeout == max);
-        membership.ProbeTimeout = hasMin && min > own ? min : hasMax && max < own ? max : own;
+        var capped = hasMax && max < own ? max : own;
+        membership.ProbeTimeout = hasMin && min > own ? min : capped;
         membership.MinProbeTimeout = hasMin ? min : membership.ProbeTimeout * 2 / 3;
         membership.MaxProbeTimeout = hasMax ? max : membership.ProbeTimeout * 2;
     }

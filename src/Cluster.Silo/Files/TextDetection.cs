@@ -96,7 +96,8 @@ internal static class TextDetection
     {
         // The last character of a sample may be cut.
         var text = head.Length < HeadBytes ? head : head[..(head.LastIndexOfAnyInRange((byte)0x00, (byte)0x7F) + 1)];
-        return !TextEncodings.IsUtf8(declared) && !TextEncodings.IsWide(declared) && !Ascii.IsValid(text) && Utf8.IsValid(text);
+        var isLegacy = !TextEncodings.IsUtf8(declared) && !TextEncodings.IsWide(declared);
+        return isLegacy && !Ascii.IsValid(text) && Utf8.IsValid(text);
     }
 
     /// <summary>
@@ -142,8 +143,11 @@ internal static class TextDetection
     /// characters; UTF-16 with few ASCII characters is not: its other characters give invalid UTF-8 or, in Cyrillic and Arabic, control
     /// characters.
     /// </summary>
-    private static bool LooksWide(int codePage, ReadOnlySpan<byte> text, int nuls) =>
-        (nuls * 3 >= text.Length || text.ContainsAny(Controls) || !Utf8.IsValid(text)) && IsText(TextEncodings.Get(codePage)!, text);
+    private static bool LooksWide(int codePage, ReadOnlySpan<byte> text, int nuls)
+    {
+        var isNulSeparated = nuls * 3 < text.Length && !text.ContainsAny(Controls) && Utf8.IsValid(text);
+        return !isNulSeparated && IsText(TextEncodings.Get(codePage)!, text);
+    }
 
     private static bool IsText(Encoding encoding, ReadOnlySpan<byte> bytes)
     {
@@ -154,7 +158,7 @@ internal static class TextDetection
         {
             if (rune == Rune.ReplacementChar
                 || Rune.GetUnicodeCategory(rune) is UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse
-                || (Rune.IsControl(rune) && !Rune.IsWhiteSpace(rune) && rune.Value is not (0x1A or 0x1B)))
+                || IsForeignControl(rune))
             {
                 return false;
             }
@@ -162,4 +166,7 @@ internal static class TextDetection
 
         return !text.IsEmpty;
     }
+
+    /// <summary>Text may contain white space, the end-of-file mark of DOS, and escape sequences.</summary>
+    private static bool IsForeignControl(Rune rune) => Rune.IsControl(rune) && !Rune.IsWhiteSpace(rune) && rune.Value is not (0x1A or 0x1B);
 }

@@ -75,8 +75,12 @@ internal static class VertexFields
         {
             >= TypeCode.SByte and <= TypeCode.Int64 => Of((long? id) => Text(id)),
             TypeCode.UInt64 or TypeCode.Decimal => Of((decimal? id) => Text(id)),
-            TypeCode.Single or TypeCode.Double => Of((double? id) =>
-                id is null or double.NaN ? "" : double.IsInteger(id.Value) && Math.Abs(id.Value) < exact ? Text((long?)id) : null),
+            TypeCode.Single or TypeCode.Double => Of((double? id) => id switch
+            {
+                null or double.NaN => "",
+                { } number when double.IsInteger(number) && Math.Abs(number) < exact => Text((long?)number),
+                _ => null,
+            }),
             _ when column.ClrType == typeof(Guid) => Of((Guid? id) => Text(id)),
             _ => IsString(column) ? Of((string? id) => id ?? "") : null,
         };

@@ -111,8 +111,12 @@ internal sealed class LockRecordKeeper(
     /// A new silo that is alone writes no register until a lock is used. It can adopt the map of silos that join with existing registers
     /// only while it has none of its own (decision 32).
     /// </summary>
-    private bool MayWrite(RegisterConfigurations configurations, RecordHome? wanted) => configurations.Serving.IsCompleted
-        && (wanted == RecordHome.Row || host.Shards > 0 || configurations.Latest!.Shards[0].Members.Count >= 3);
+    private bool MayWrite(RegisterConfigurations configurations, RecordHome? wanted)
+    {
+        if (!configurations.Serving.IsCompleted)
+            return false;
+        return wanted == RecordHome.Row || host.Shards > 0 || configurations.Latest!.Shards[0].Members.Count >= 3;
+    }
 
     /// <summary>Warns only after a delay, because a cluster of three has two replicas while one silo restarts.</summary>
     private void WarnOfTwoSilos(RegisterMap? map)

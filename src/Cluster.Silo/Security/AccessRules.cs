@@ -64,9 +64,13 @@ internal sealed class AccessRules
             : _names.Length > 0 && !_names.AsSpan(0, _names.Length - 1).Contains('*')
                 && GuardedCall.NamedAreas.Contains(_area, StringComparer.Ordinal);
 
-        public bool Covers(GuardedCall call, string? name) => _names is null
-            ? Text == call.Area || call.Roles.Concat(call.ReadAreas ?? []).Contains(Text, StringComparer.Ordinal)
-            : _area == call.Area && name is not null
-                && (_names.EndsWith('*') ? name.StartsWith(_names[..^1], StringComparison.Ordinal) : name == _names);
+        public bool Covers(GuardedCall call, string? name)
+        {
+            if (_names is null)
+                return Text == call.Area || call.Roles.Concat(call.ReadAreas ?? []).Contains(Text, StringComparer.Ordinal);
+            if (_area != call.Area || name is null)
+                return false;
+            return _names.EndsWith('*') ? name.StartsWith(_names[..^1], StringComparison.Ordinal) : name == _names;
+        }
     }
 }

@@ -49,7 +49,10 @@ internal static class StoreKeys
             var before = segment == "**" ? reached : [.. reached];
             reached[0] &= segment == "**";
             for (var i = 0; i < names.Length; i++)
-                reached[i + 1] = (segment == "**" && reached[i + 1]) || (before[i] && InputListing.Matches(segment, names[i]));
+            {
+                var matchesNothing = segment == "**" && reached[i + 1];
+                reached[i + 1] = matchesNothing || (before[i] && InputListing.Matches(segment, names[i]));
+            }
         }
 
         return reached[^1];

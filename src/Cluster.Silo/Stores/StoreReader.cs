@@ -118,10 +118,11 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
     }
 
     private async Task<StoredFile> FindAsync(CancellationToken cancellationToken) =>
-        await store.FindAsync(file.Key, cancellationToken).ConfigureAwait(false) is { } now
-        && now.Length == file.Length && (file.Version.Length == 0 || now.Version == file.Version)
+        await store.FindAsync(file.Key, cancellationToken).ConfigureAwait(false) is { } now && IsUnchanged(now)
             ? now
             : throw StoreException.Changed(store.PathOf(file.Key));
+
+    private bool IsUnchanged(StoredFile now) => now.Length == file.Length && (file.Version.Length == 0 || now.Version == file.Version);
 
     private void CloseResponse()
     {

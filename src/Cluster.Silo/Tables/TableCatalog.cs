@@ -92,7 +92,9 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
         CheckName(entry.Name);
         await storage.ChangeAsync(
             entry.Name, operationId, checkAccess,
-            before => before is null || (replace && !before.IsManaged && KindOf(before) == KindOf(entry)) ? entry : throw Exists(before),
+            before => before is null || MayReplace(before) ? entry : throw Exists(before),
             cancellationToken);
+
+        bool MayReplace(CatalogEntry before) => replace && !before.IsManaged && KindOf(before) == KindOf(entry);
     }
 }

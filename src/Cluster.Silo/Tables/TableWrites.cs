@@ -17,7 +17,8 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         var catalog = await storage.ReadAsync(cancellationToken);
         var entry = catalog.Find(name);
         location = location is null ? null : tables.LogOf(location).Location;
-        if (entry is not null && (entry.Location is null || entry.Location != (location ?? entry.Location)))
+        var isElsewhere = location is not null && entry?.Location != location;
+        if (entry is not null && (entry.Location is null || isElsewhere))
             throw TableCatalog.Exists(entry);
 
         var table = entry is null ? null : await tables.ReadAsync(entry.Location!, null, cancellationToken);

@@ -105,7 +105,8 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
                 : $"No class {name} is found in {file}, nor among the silo's own assemblies. Give its full name with namespace.");
         }
 
-        return typeof(T).IsAssignableFrom(type) && !type.IsAbstract && type.IsVisible && type.GetConstructor(Type.EmptyTypes) is not null
+        var isPublicSubclass = typeof(T).IsAssignableFrom(type) && !type.IsAbstract && type.IsVisible;
+        return isPublicSubclass && type.GetConstructor(Type.EmptyTypes) is not null
             ? type
             : throw new JobCodeException(typeof(T).Name,
                 $"{name} must be a public class that derives from {typeof(T).FullName} and has a parameterless constructor.");

@@ -176,11 +176,11 @@ internal sealed class JobDriver
     private async Task GatherAsync(CancellationToken cancellationToken)
     {
         var timeout = Task.Delay(GatherTimeout, Time, cancellationToken);
-        while (!timeout.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced
-            && _failure is null)
-        {
+        while (!timeout.IsCompleted && AwaitsSilos() && MayContinue())
             await Task.WhenAny(_changed.Task, timeout);
-        }
+
+        bool AwaitsSilos() => _pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen);
+        bool MayContinue() => !_isFenced && _failure is null;
 
         cancellationToken.ThrowIfCancellationRequested();
     }

@@ -40,7 +40,7 @@ internal static class PipelineInputs
                         $"The input file {file.Path} is read twice, as Parquet and as text. It can be one of them only.");
                 }
 
-                if (known is not null && (known.Format ?? TextFormat.Plain).CodePage != (file.Format ?? TextFormat.Plain).CodePage)
+                if (known is not null && CodePageOf(known) != CodePageOf(file))
                 {
                     throw new InputException(
                         $"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
@@ -58,6 +58,8 @@ internal static class PipelineInputs
         // Each source must get its files in this order, even if it shares some with another source.
         return [.. files.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
     }
+
+    private static int CodePageOf(InputFile file) => (file.Format ?? TextFormat.Plain).CodePage;
 
     /// <summary>Keeps a file from being split if a value in it has a line break.</summary>
     private static InputFile KeepWhole(InputFile file, string kind, SourceSettings settings, int maxLineBytes)

@@ -53,7 +53,9 @@ internal sealed class TableBinding(TableSchema schema)
         var name = column.StoredName ?? column.Name;
         var named = stored.Fields.FirstOrDefault(field => field.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         var numbered = stored.Fields.FirstOrDefault(field => field.SchemaElement?.FieldId == column.FieldId);
-        return column.FieldId is null || ReferenceEquals(named, numbered) || (numbered is null && named?.SchemaElement?.FieldId is null)
+        if (column.FieldId is null || ReferenceEquals(named, numbered))
+            return named;
+        return numbered is null && named?.SchemaElement?.FieldId is null
             ? named
             : throw new ParquetValueException(column.Name, "the name and the ID that the log gives are those of two columns. Use ReadSql.");
     }

@@ -12,7 +12,8 @@ internal sealed partial class JobTracker
 
     private void Schedule()
     {
-        if (_started && Error is null && _write.State != TrackedTaskState.Done && _hosts.Count > 0)
+        var isRunning = _started && Error is null && _write.State != TrackedTaskState.Done;
+        if (isRunning && _hosts.Count > 0)
             ScheduleTasks();
 
         Stamp();

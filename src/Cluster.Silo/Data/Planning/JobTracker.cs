@@ -167,7 +167,10 @@ internal sealed partial class JobTracker
     private void Apply(TrackedHost host, TaskReport report)
     {
         var task = Find(report.Attempt.Task);
-        if (task is null || task.Attempt != report.Attempt.Number || task.Host != host.Key || task.State == TrackedTaskState.Waiting)
+        if (task is null)
+            return;
+        var isCurrentAttempt = task.Attempt == report.Attempt.Number && task.Host == host.Key;
+        if (!isCurrentAttempt || task.State == TrackedTaskState.Waiting)
             return;
 
         task.Bytes = report.Bytes;

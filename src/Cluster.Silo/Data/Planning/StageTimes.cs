@@ -8,7 +8,11 @@ internal sealed class StageTimes
     public DateTimeOffset? FinishedAt { get; private set; }
 
     /// <summary>Merges the start time from an earlier driver.</summary>
-    public void Began(DateTimeOffset? at) => StartedAt = at < StartedAt || StartedAt is null ? at ?? StartedAt : StartedAt;
+    public void Began(DateTimeOffset? at)
+    {
+        if (at < StartedAt || StartedAt is null)
+            StartedAt = at;
+    }
 
     public void Stamp(bool started, bool finished, DateTimeOffset now)
     {

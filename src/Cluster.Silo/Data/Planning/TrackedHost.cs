@@ -48,7 +48,8 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
     /// <summary>Dequeues the pending orders, or returns null if there are none. The caller must ensure their delivery.</summary>
     public Orders? TakeOrders()
     {
-        if (_start.Count == 0 && _outputs.Count == 0 && _stop.Count == 0 && _commit is null)
+        var hasTaskOrders = _start.Count > 0 || _outputs.Count > 0 || _stop.Count > 0;
+        if (!hasTaskOrders && _commit is null)
             return null;
 
         var orders = new Orders(_start, _outputs, _stop, _commit);

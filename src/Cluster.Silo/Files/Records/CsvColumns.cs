@@ -103,7 +103,9 @@ internal static class CsvColumns
         TypeCode.Boolean => new Parse<bool>(static (text, _, _, out value) =>
         {
             value = Is(text, "true") || Is(text, "yes") || Is(text, "1");
-            return value || Is(text, "false") || Is(text, "no") || Is(text, "0");
+            if (value)
+                return true;
+            return Is(text, "false") || Is(text, "no") || Is(text, "0");
         }),
         TypeCode.Char => new Parse<char>(static (_, row, member, out value) =>
         {

@@ -93,7 +93,9 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     private static int[] InOrder(int fields, bool[] inFolders)
     {
         var next = 0;
-        return Array.ConvertAll(inFolders, inFolder => (inFolder && fields < inFolders.Length) || next == fields ? -1 : next++);
+        return Array.ConvertAll(inFolders, inFolder => IsFromFolder(inFolder) || next == fields ? -1 : next++);
+
+        bool IsFromFolder(bool inFolder) => inFolder && fields < inFolders.Length;
     }
 
     private CsvLayout Unambiguous(string[] names)
@@ -115,7 +117,10 @@ internal readonly ref struct CsvField
     {
         raw = raw.Trim(' ');
         IsQuoted = raw is ['"', ..];
-        Text = !IsQuoted ? raw : raw[1..].IndexOf('"') == raw.Length - 2 && raw.Length > 1 ? raw[1..^1] : Unescape(raw);
+        if (!IsQuoted)
+            Text = raw;
+        else
+            Text = raw[1..].IndexOf('"') == raw.Length - 2 && raw.Length > 1 ? raw[1..^1] : Unescape(raw);
     }
 
     public CsvField(string? text)

@@ -208,8 +208,9 @@ internal sealed class CsvReader<T> : RecordReader
 
         // Spreadsheets pad tables with empty rows. Their files have other separators or line ends than those that pipelines write.
         var lineEnd = text.AsSpan().IndexOfAny("\r\n"u8);
-        _hasEmptyRecords = !isWorkbook && layout.Separator == ','
-            && (lineEnd < 0 || text[lineEnd] == LineFeed) && layout.Columns.Max() >= 0;
+        var hasBareLineFeeds = lineEnd < 0 || text[lineEnd] == LineFeed;
+        var isPipelineDialect = !isWorkbook && layout.Separator == ',' && hasBareLineFeeds;
+        _hasEmptyRecords = isPipelineDialect && layout.Columns.Max() >= 0;
 
         var values = Array.ConvertAll(folders, folder => folder?.Value);
         var row = new CsvRow(layout, options, values, ReadHead ?? (bytes => TextStream.Head(file, bytes)));
@@ -246,7 +247,8 @@ internal sealed class CsvReader<T> : RecordReader
                 continue;
 
             var beside = isOpen ? row[(i + 1)..].TrimStart(' ') : row[..i].TrimEnd(' ');
-            if (!beside.IsEmpty && beside[isOpen ? 0 : ^1] is var letter && letter != separator && letter != '"')
+            var nearest = isOpen ? 0 : ^1;
+            if (!beside.IsEmpty && beside[nearest] != separator && beside[nearest] != '"')
             {
                 if (!hasLineBreak)
                     return;

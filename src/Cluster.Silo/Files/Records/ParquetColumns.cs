@@ -183,9 +183,12 @@ internal static class ParquetColumns
     }
 
     /// <summary>Returns the property value to use for a missing value.</summary>
-    public static T Missing<T>(string column, bool mayLack) => default(T) is null
-        ? typeof(T) == typeof(string) && !mayLack ? (T)(object)"" : default!
-        : throw new ParquetValueException(column, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.");
+    public static T Missing<T>(string column, bool mayLack)
+    {
+        if (default(T) is not null)
+            throw new ParquetValueException(column, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.");
+        return typeof(T) == typeof(string) && !mayLack ? (T)(object)"" : default!;
+    }
 
     private static ParquetColumn<TStored, T> Required<TStored, T>(DataField field, bool mayLack)
         where TStored : struct => new(field, Conversion<TStored, T>(field), () => Missing<T>(field.Name, mayLack));
@@ -261,9 +264,9 @@ internal static class ParquetColumns
 
         // Never truncate: a column that can hold fractions cannot be read as integers.
         var keepsFractions = !IsInteger(stored) && IsInteger(type) && field is not DecimalDataField { Scale: 0 };
-        return IsNumber(stored) && IsNumber(type) && !keepsFractions ? Make(nameof(AsNumber), stored, type)
-            : IsInteger(stored) && type.IsEnum ? Make(nameof(AsNumberedEnum), stored, type)
-            : null;
+        if (IsNumber(stored) && IsNumber(type) && !keepsFractions)
+            return Make(nameof(AsNumber), stored, type);
+        return IsInteger(stored) && type.IsEnum ? Make(nameof(AsNumberedEnum), stored, type) : null;
     }
 
     private static Delegate Make(string method, params object[] arguments)

@@ -37,9 +37,11 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         return new CsvTableFile(file, dialect, start);
     }
 
-    public override SurveyedFile Surveyed(CsvSettings settings) => new(
-        File.Path, Dialect.Separator,
-        IsJson || File.Format is { IsWorkbook: true } || Dialect.Graph?.Size is not null ? false : settings.DecimalComma);
+    public override SurveyedFile Surveyed(CsvSettings settings)
+    {
+        var hasFixedDecimalPoint = IsJson || File.Format is { IsWorkbook: true } || Dialect.Graph?.Size is not null;
+        return new(File.Path, Dialect.Separator, hasFixedDecimalPoint ? false : settings.DecimalComma);
+    }
 
     public override IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken)
     {

@@ -118,12 +118,16 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
     }
 
     // Null for a column whose values have no text.
-    private static string?[]? Texts(ParquetRowGroupReader group, Field field, CsvSettings settings) =>
-        field is not DataField { IsArray: false } column ? null
-            : column.ClrType == typeof(ReadOnlyMemory<char>)
-                ? Values(group, column, (string? text) => text is "" || settings.Missing?.Contains(text) == true ? null : text)
-            : column.ClrType == typeof(bool) ? Values(group, column, (bool? truth) => truth is null ? null : truth.Value ? "true" : "false")
-            : null;
+    private static string?[]? Texts(ParquetRowGroupReader group, Field field, CsvSettings settings)
+    {
+        if (field is not DataField { IsArray: false } column)
+            return null;
+        if (column.ClrType == typeof(ReadOnlyMemory<char>))
+            return Values(group, column, (string? text) => text is "" || settings.Missing?.Contains(text) == true ? null : text);
+        if (column.ClrType == typeof(bool))
+            return Values(group, column, (bool? truth) => truth switch { true => "true", false => "false", null => null });
+        return null;
+    }
 
     private static TResult[] Values<T, TResult>(ParquetRowGroupReader group, DataField field, Func<T, TResult> convert)
     {

@@ -52,7 +52,12 @@ internal sealed class WorkTree(Func<SiloAddress, WorkOrder, Task<WorkAnswer?>> a
         return gathered;
     }
 
-    public static Partial? Merge(Partial? one, Partial? other) => one is null || other is null ? one ?? other : one.Merge(other);
+    public static Partial? Merge(Partial? one, Partial? other)
+    {
+        if (one is null)
+            return other;
+        return other is null ? one : one.Merge(other);
+    }
 
     private static async Task<WorkAnswer?> AskAsync(
         SiloCalls<ILearningHost> hosts, SiloAddress silo, WorkOrder order, CallRetries retries, CancellationToken cancellationToken)

@@ -19,8 +19,12 @@ internal sealed record ItemEntry(string Participant, string Item, ItemContender 
 
     public override IReadOnlyList<FlowId> BlockedFlows => [Keeper, .. Caller(Transaction)];
 
-    public override bool ConflictsWith(GraphEntry holder) =>
-        holder is ItemEntry item && item.Transaction.Id != Transaction.Id && (item.Contender.Exclusive || Contender.Exclusive);
+    public override bool ConflictsWith(GraphEntry holder)
+    {
+        if (holder is not ItemEntry item || item.Transaction.Id == Transaction.Id)
+            return false;
+        return item.Contender.Exclusive || Contender.Exclusive;
+    }
 
     public override string ToString() => Transaction.ToString();
 

@@ -107,8 +107,12 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
     /// <summary>Stops the session without releasing any locks.</summary>
     public void Dispose() => _session.Dispose();
 
-    private Kept? Find((string Name, string Request) key, long token) =>
-        _kept.TryGetValue(key, out var kept) && kept.Handle is { IsHeld: true } held && held.FencingToken == token ? kept : null;
+    private Kept? Find((string Name, string Request) key, long token)
+    {
+        if (!_kept.TryGetValue(key, out var kept))
+            return null;
+        return kept.Handle is { IsHeld: true } held && held.FencingToken == token ? kept : null;
+    }
 
     private Kept Ask((string Name, string Request) key, string? owner, bool queues)
     {

@@ -59,9 +59,11 @@ internal sealed partial class LockShard
     private static bool Matches(LockQueue queue, LockFilter filter) =>
         queue.Key.Name.StartsWith(filter.Prefix ?? "", StringComparison.Ordinal)
         && (filter.IsSemaphore is null || queue.Key.IsSemaphore == filter.IsSemaphore)
-        && (filter.IsWaitedFor is null || (queue.Waiters.Count > 0 || queue.Upgrading is not null) == filter.IsWaitedFor)
+        && (filter.IsWaitedFor is null || IsWaitedFor(queue) == filter.IsWaitedFor)
         && (string.IsNullOrEmpty(filter.Text) || Has(queue.Key.Name, filter.Text)
             || queue.Holders.Concat(queue.Waiters).Any(c => Has(c.Session.Label, filter.Text) || Has(c.OwnerName, filter.Text)));
+
+    private static bool IsWaitedFor(LockQueue queue) => queue.Waiters.Count > 0 || queue.Upgrading is not null;
 
     private static bool Has(string? text, string sought) => text is not null && text.Contains(sought, StringComparison.OrdinalIgnoreCase);
 

@@ -28,7 +28,8 @@ internal sealed partial class LockShard
         }
 
         var leaseEnd = handedOver ? _times.LeaseEnd(now) : now + _leasesLast;
-        RestoreLeases(last.Sessions.SelectMany(s => s.Leases ?? []), handedOver && !last.MayHaveRival ? now : now + _leasesLast, now);
+        var aloneAt = handedOver && !last.MayHaveRival ? now : now + _leasesLast;
+        RestoreLeases(last.Sessions.SelectMany(s => s.Leases ?? []), aloneAt, now);
         foreach (var recorded in last.Sessions.Where(s => s.Leases is null))
         {
             var session = new ShardSession(recorded.Id, handedOver ? SessionState.HandedOver : SessionState.Awaited)

@@ -21,8 +21,10 @@ internal sealed class MapSettlement(
     /// <param name="record">The record, read after the silos had answered.</param>
     /// <param name="present">The silos that answered.</param>
     public static bool IsNeeded(RegisterMap? record, IReadOnlyList<ReplicaHostStatus> present) =>
-        record is null || record.IsDisputed
-            || present.Any(silo => !IsFor(silo, record) || (silo.Identity == record.Identity && silo.Revision > record.Revision));
+        record is null || record.IsDisputed || present.Any(silo => Contradicts(silo, record));
+
+    private static bool Contradicts(ReplicaHostStatus silo, RegisterMap record) =>
+        !IsFor(silo, record) || (silo.Identity == record.Identity && silo.Revision > record.Revision);
 
     /// <summary>Whether a silo can take part in a map.</summary>
     public static bool IsFor(ReplicaHostStatus silo, RegisterMap map) =>
@@ -121,8 +123,12 @@ internal sealed class MapSettlement(
     /// <summary>
     /// Whether a member may hold registers of the map. False if it reports none, has lost its original disk, or was declared lost.
     /// </summary>
-    private bool MayHold(string name, RegisterMap map) =>
-        Find(name) is { } silo ? !silo.IsVacant && IsFor(silo, map) && IsMember(silo, map) : !givenUp.Contains(name);
+    private bool MayHold(string name, RegisterMap map)
+    {
+        if (Find(name) is not { } silo)
+            return !givenUp.Contains(name);
+        return !silo.IsVacant && IsFor(silo, map) && IsMember(silo, map);
+    }
 
     private static bool IsMember(ReplicaHostStatus silo, RegisterMap map) =>
         map.Shards.Where((_, shard) => !RegisterShards.IsInMemory(shard)).Any(configuration =>

@@ -32,7 +32,9 @@ internal sealed class RegisterConfigurations(
     public Task Serving => _serving.Task;
 
     /// <summary>Why registers are not served here, where that is known.</summary>
-    public RegisterProblem? Problem => _problem ?? (_stalled.IsEmpty ? null : Stalled.FirstOrDefault()) ?? _lostDisks;
+    public RegisterProblem? Problem => _problem ?? FirstStalled ?? _lostDisks;
+
+    private RegisterProblem? FirstStalled => _stalled.IsEmpty ? null : Stalled.FirstOrDefault();
 
     /// <summary>Whether this silo definitely holds no register of any kind. Set by <c>ConvergentReplicas</c>.</summary>
     public Func<bool> IsVacant { get; set; } = () => false;

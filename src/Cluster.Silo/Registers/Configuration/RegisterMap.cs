@@ -123,8 +123,14 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     /// <param name="isVacant">Whether the silo definitely holds no register.</param>
     /// <param name="kept">The identity of the map saved next to its log, or null.</param>
     /// <param name="epochs">The epochs that its replicas on disk know.</param>
-    public bool IsFor(bool isVacant, MapIdentity? kept, IEnumerable<long> epochs) =>
-        isVacant || (kept is null ? Identity is not { } identity || identity.CanHave(epochs) : kept == Identity);
+    public bool IsFor(bool isVacant, MapIdentity? kept, IEnumerable<long> epochs)
+    {
+        if (isVacant)
+            return true;
+        if (kept is not null)
+            return kept == Identity;
+        return Identity is not { } identity || identity.CanHave(epochs);
+    }
 
     /// <summary>Adds an identity to a map created by 0.1.0.</summary>
     public RegisterMap Identify() =>

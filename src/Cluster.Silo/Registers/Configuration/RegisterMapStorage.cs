@@ -21,9 +21,11 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     public async Task<(RegisterMap? Map, string? ETag)> ReadAsync()
     {
         var (json, eTag) = await Row.ReadAsync();
-        return (
-            json is null ? null : (_last is { } last && last.Json == json ? last : _last = new Parsed(json, RegisterMap.Parse(json))).Map,
-            eTag);
+        if (json is null)
+            return (null, eTag);
+        if (_last is not { } last || last.Json != json)
+            _last = last = new Parsed(json, RegisterMap.Parse(json));
+        return (last.Map, eTag);
     }
 
     /// <summary>Replaces the stored map and returns the new ETag.</summary>

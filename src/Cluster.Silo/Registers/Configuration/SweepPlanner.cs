@@ -36,9 +36,11 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
 
         // Earlier releases do not support floors, as a replica or as the master. A silo with a full disk cannot take part either.
         var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.ShardsToSweep is not null && !silo.IsLeaving);
-        if (isCalm && areAllAble && !(_failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure))
+        if (isCalm && areAllAble && !HasFailedRecently)
             Begin(changes, map, planner);
     }
+
+    private bool HasFailedRecently => _failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure;
 
     private static bool HaveAllCaughtUp(int shard, ReplicaConfiguration configuration, RegisterPlanner planner) =>
         configuration.Members.All(member => planner.HasCaughtUp(member, shard, configuration.Epoch));

@@ -190,7 +190,8 @@ internal sealed class PartitionRun(
         lock (_gate)
         {
             var reads = hosts.Keys.Select(silo => _lastRead.GetValueOrDefault(silo)).ToList();
-            if (_agreedAt is null && reads.All(read => read.Began >= _healedAt && read.Value is not null && read.Value == reads[0].Value))
+            var allAgree = reads.All(read => read.Began >= _healedAt && read.Value is not null && read.Value == reads[0].Value);
+            if (_agreedAt is null && allAgree)
                 _agreedAt = Now;
             return _agreedAt is not null;
         }

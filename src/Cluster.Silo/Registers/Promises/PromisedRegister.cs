@@ -12,8 +12,11 @@ internal sealed class PromisedRegister(PromiseRules rules)
     /// <param name="found">The content that the operation found.</param>
     /// <param name="isRead">Whether the operation is a read.</param>
     /// <param name="own">The operation's own promise, which never blocks it.</param>
-    public bool IsBlocked(RegisterContent found, bool isRead, RegisterPromise? own) =>
-        found.Pending is { } pending && pending.Promise != own && (!isRead || rules.ReadsWait);
+    public bool IsBlocked(RegisterContent found, bool isRead, RegisterPromise? own)
+    {
+        var hasForeignPromise = found.Pending is { } pending && pending.Promise != own;
+        return hasForeignPromise && (!isRead || rules.ReadsWait);
+    }
 
     /// <summary>Writes a value computed from the current content, unless a promise is pending.</summary>
     public RegisterChange? Write(Versioned current, Func<RegisterContent, byte[]?> stored)

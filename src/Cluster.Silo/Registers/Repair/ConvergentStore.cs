@@ -24,8 +24,9 @@ internal abstract class ConvergentStore<T>(T empty)
     {
         var cell = Table.Find(register);
         var before = cell?.Value ?? Underlying(register);
-        var merged = (before ?? empty).Merge(state);
-        if (ReferenceEquals(merged, before ?? empty) || (before is null && WasRemoved(state)))
+        var current = before ?? empty;
+        var merged = current.Merge(state);
+        if (ReferenceEquals(merged, current) || (before is null && WasRemoved(state)))
             return false;
         Tree.Change(Fingerprint.Of(register), before?.Digest, merged.Digest);
         Put(cell ?? Table.Add(register), merged);

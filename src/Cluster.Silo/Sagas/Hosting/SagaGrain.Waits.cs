@@ -110,7 +110,8 @@ internal sealed partial class SagaGrain
         if (_driver is not { IsIdle: true, Durable: { } known } driver)
             return;
         var found = await Register.ReadAsync(cancellationToken: cancellationToken);
-        if (driver == _driver && driver.IsIdle && ReferenceEquals(driver.Durable, known) && found.Value?.Stamp != known.Stamp)
+        var isStillIdle = driver == _driver && driver.IsIdle && ReferenceEquals(driver.Durable, known);
+        if (isStillIdle && found.Value?.Stamp != known.Stamp)
         {
             StopDriving();
             (_isLoaded, _loaded) = (false, null);

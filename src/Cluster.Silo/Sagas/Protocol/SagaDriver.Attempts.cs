@@ -41,8 +41,11 @@ internal sealed partial class SagaDriver
     /// step. An earlier attempt by this driver (<paramref name="hadUnknown"/>) or a previous one may have arrived, or may still be in
     /// flight.
     /// </summary>
-    public bool IsRefusalConclusive(int step, bool hadUnknown, bool isClosed) =>
-        isClosed || !_rules.DoubtsRefusals || !(hadUnknown || _inherited.Contains(step));
+    public bool IsRefusalConclusive(int step, bool hadUnknown, bool isClosed)
+    {
+        var hadEarlierAttempt = hadUnknown || _inherited.Contains(step);
+        return isClosed || !_rules.DoubtsRefusals || !hadEarlierAttempt;
+    }
 
     /// <summary>
     /// Records a refusal, which ends the step. Do not call this for a pivot that may have taken effect, or after the point of no return.

@@ -14,10 +14,10 @@ internal sealed partial class SagaDriver
         var steps = _inFlight.Keys.Where(step => name is null || _plan.Steps[step].Name == name).ToList();
         if (name is not null && Find(name, out var missing) is null)
             return missing;
-        if (steps.Count == 0 && _desired.Steps.FirstOrDefault(step => step.IsAsleep && (name is null || step.Name == name)) is { } asleep)
-            return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
         if (steps.Count == 0)
         {
+            if (_desired.Steps.FirstOrDefault(step => step.IsAsleep && (name is null || step.Name == name)) is { } asleep)
+                return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
             return name is null
                 ? "No step is in progress: there is nothing to retry."
                 : $"The step '{name}' is {DescribeStepState(name)}: only one that is running or being compensated can be retried.";

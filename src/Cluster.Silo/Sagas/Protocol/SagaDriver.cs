@@ -41,7 +41,8 @@ internal sealed partial class SagaDriver : IAttempts
         (_id, _plan, _rules, _desired, _traceOf) = (id, plan, rules ?? SagaRules.Standard, record, traceOf);
 
         // An idle saga needs no claim: whatever this driver does next begins with a write.
-        Durable = isNew || (_rules.ClaimsFirst && !record.IsIdle) ? null : record;
+        var needsClaim = _rules.ClaimsFirst && !record.IsIdle;
+        Durable = isNew || needsClaim ? null : record;
         _inherited.UnionWith(Enumerable.Range(0, record.Steps.Count)
             .Where(step => record.Steps[step] is { State: SagaStepState.Running, Kind: SagaStepKind.Action }));
         if (!_rules.KeepsDueTimes)
@@ -68,7 +69,10 @@ internal sealed partial class SagaDriver : IAttempts
     public bool IsFenced => _isFenced;
 
     /// <summary>Whether the saga is durably waiting, so that this driver can be dropped and another created later.</summary>
-    public bool IsIdle => _saving is null && _inFlight.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
+    public bool IsIdle => !IsBusy && Durable is { IsIdle: true } && !NeedsSaving;
+
+    /// <summary>Whether a write or an attempt is in flight.</summary>
+    private bool IsBusy => _saving is not null || _inFlight.Count > 0;
 
     /// <summary>The driver has no plan. It stores signals and terminations and reports to the parent, but runs no step.</summary>
     public bool IsPaused => _plan.Steps.Count == 0;
@@ -90,7 +94,7 @@ internal sealed partial class SagaDriver : IAttempts
         }
 
         Begin();
-        if (_saving is null && Durable is { IsSettled: true } && !NeedsSaving && _inFlight.Count == 0)
+        if (!IsBusy && Durable is { IsSettled: true } && !NeedsSaving)
         {
             _isSettled = true;
             _effects.Add(new SagaEffect.Settle());
@@ -124,7 +128,9 @@ internal sealed partial class SagaDriver : IAttempts
         for (var step = 0; step < _desired.Steps.Count; step++)
         {
             var state = _desired.Steps[step].State;
-            if (IsPaused || _inFlight.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
+            if (IsPaused || _inFlight.ContainsKey(step))
+                continue;
+            if (allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
                 continue;
             if (state == SagaStepState.Running && _desired.State == SagaState.Running)
             {

@@ -78,5 +78,5 @@ internal sealed record StepRecord
     public bool AwaitsChild => State == SagaStepState.Running && Child != ChildPhase.None;
 
     /// <summary>Whether the step has started and is waiting for its due time, its signal or its child saga.</summary>
-    public bool IsAsleep => State == SagaStepState.Running && Kind != SagaStepKind.Action && Signal is null && !HasTimedOut;
+    public bool IsAsleep => this is { State: SagaStepState.Running, Kind: not SagaStepKind.Action, Signal: null, HasTimedOut: false };
 }

@@ -147,7 +147,8 @@ internal sealed class QueryBinder
         }
 
         // A query over stores runs in another directory, and a view has that of its author.
-        if (scope.Views.Length > 0 || _viewUses > 0 || _inputs.Files.Count > 0 || !_tables.IsEmpty)
+        var usesViews = scope.Views.Length > 0 || _viewUses > 0;
+        if (usesViews || _inputs.Files.Count > 0 || !_tables.IsEmpty)
             local.ForEach(name => Replace(edits, name, Literal(name.Paths), name.IsQualified ? null : name.Table));
 
         var bound = new StringBuilder(text);
@@ -167,7 +168,8 @@ internal sealed class QueryBinder
         if (replacement is null)
             return;
 
-        edits[name.Place ?? throw Opaque()] = alias is null || name.HasAlias ? replacement : $"{replacement} AS \"{alias}\"";
+        var aliased = alias is null || name.HasAlias ? replacement : $"{replacement} AS \"{alias}\"";
+        edits[name.Place ?? throw Opaque()] = aliased;
         if (name.At is { } at)
             edits[at.Place] = "";
 

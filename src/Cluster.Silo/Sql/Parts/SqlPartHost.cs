@@ -114,7 +114,8 @@ internal sealed class SqlPartHost(
             var (rows, error) = write is not null
                 ? await write.RunAsync(WriteAsync, stores, stop)
                 : await workers.UseAsync(part.Unpack(), StoreAsync, message => (null, message), stop);
-            byte[]? few = rows is { Bytes: [var length] } && (length <= FewBytes || write?.Inputs is not null) ? [] : null;
+            var fitsInAnswer = rows is { Bytes: [var length] } && (length <= FewBytes || write?.Inputs is not null);
+            byte[]? few = fitsInAnswer ? [] : null;
             while (few is not null && few.Length < rows!.Bytes[0])
                 few = [.. few, .. await rows.ReadAsync(0, few.Length)];
 

@@ -97,8 +97,11 @@ internal sealed class JoinedTables(PlanningSession session)
         // Run alone, the subquery would resolve an outer column "user" to the function of that name.
         var seesNoColumns = query.Above().Contains(root["cte_map"]) && query.OwnSelect() == root;
         return (seesNoColumns || !inside.Any(node => SameEverywhere.IsPlainFunction(node.PlainColumn() ?? "")))
-            && inside.All(node => node[QueryAnalysis.Files] is null && (node.NamedQuery() is not { } named || inside.Contains(named)))
+            && inside.All(StaysInside)
             && !root.Nodes().Except(inside).Where(IsOutside).Select(KeyOf).Intersect(inside.Where(IsOutside).Select(KeyOf)).Any();
+
+        bool StaysInside(JsonObject node) =>
+            node[QueryAnalysis.Files] is null && (node.NamedQuery() is not { } named || inside.Contains(named));
     }
 
     /// <summary>Copies the largest subquery around a table that can run by itself. Its rows are usually fewer than the table's.</summary>

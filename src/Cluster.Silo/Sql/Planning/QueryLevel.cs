@@ -77,11 +77,10 @@ internal sealed class QueryLevel
     /// <summary>A query that counts the rows from below that pass WHERE; null unless that is a plain condition on these rows.</summary>
     public JsonObject? CountPassing()
     {
-        if (Select["from_table"] != _table || Select["where_clause"] is not { } condition
-            || condition.Nodes().Any(node => node.Class() == "SUBQUERY" || (node.Class() == "COLUMN_REF" && InputOf(node) is null)))
-        {
+        if (Select["from_table"] != _table || Select["where_clause"] is not { } condition)
             return null;
-        }
+        if (condition.Nodes().Any(node => node.Class() == "SUBQUERY" || (node.Class() == "COLUMN_REF" && InputOf(node) is null)))
+            return null;
 
         var count = QueryTree.Select([Tree.Call("count_star")], _table.DeepClone());
         count["where_clause"] = condition.DeepClone();
@@ -120,11 +119,14 @@ internal sealed class QueryLevel
     }
 
     /// <summary>The highest value of a window function that QUALIFY, or the WHERE of the next SELECT, lets through.</summary>
-    public long? HighestRank(JsonObject call) =>
-        Bound(Query.Query["qualify"], value => Resolve(value) is { } same && _names.Key(same) == _names.Key(call))
-        ?? (Outer is { } outer && !Select.Items("modifiers").Any() && OutputOf(call) is { } place
-            ? Bound(outer.Select["where_clause"], value => outer.InputOf(value) == place)
-            : null);
+    public long? HighestRank(JsonObject call)
+    {
+        if (Bound(Query.Query["qualify"], value => Resolve(value) is { } same && _names.Key(same) == _names.Key(call)) is { } qualified)
+            return qualified;
+        if (Outer is not { } outer || Select.Items("modifiers").Any() || OutputOf(call) is not { } place)
+            return null;
+        return Bound(outer.Select["where_clause"], value => outer.InputOf(value) == place);
+    }
 
     private static long? Bound(JsonNode? condition, Func<JsonObject, bool> isRank) => condition?.Type() switch
     {
@@ -157,6 +159,12 @@ internal sealed class QueryLevel
     private bool Passes(JsonObject star, string column) =>
         (star.Text("relation_name") is "" || SqlText.IsSameName(star.Text("relation_name"), PartitionedTable.AliasOf(_table)))
         && PlaceOf(column, _inputs) is not null
-        && !StarChanges.SelectMany(list => star[list] as JsonArray ?? []).Any(change => SqlText.IsSameName(
-            change is JsonValue ? (string?)change : change.Text("column") ?? change.Text("key") ?? change!["key"].Text("column"), column));
+        && !StarChanges.SelectMany(list => star[list] as JsonArray ?? []).Any(change => SqlText.IsSameName(ChangedColumn(change), column));
+
+    private static string? ChangedColumn(JsonNode? change)
+    {
+        if (change is JsonValue)
+            return (string?)change;
+        return change.Text("column") ?? change.Text("key") ?? change!["key"].Text("column");
+    }
 }

@@ -14,9 +14,13 @@ internal static class Repeatable
     };
 
     /// <summary>The name of the function by which a node reads the clock, or null.</summary>
-    public static string? ClockOf(JsonNode node) =>
-        (node.Text("function_name") ?? (node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) ? plain : null))
-            is { } name && Clocks.TryGetValue(name, out var clock) ? clock : null;
+    public static string? ClockOf(JsonNode node)
+    {
+        var name = node.Text("function_name");
+        if (name is null && node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain))
+            name = plain;
+        return name is not null && Clocks.TryGetValue(name, out var clock) ? clock : null;
+    }
 
     public static TableException Changing(string clock) => Refusal.Of(
         $"{clock} changes while the stream runs",

@@ -32,11 +32,11 @@ internal sealed record SpreadSteps(IReadOnlyList<string> Keys, string? Share = n
         if (first.Select == whole.Query ? HasModifiers(first) : isLimited)
             return await SplitAsync(first.Query with { Query = steps.Merge, Inputs = partial }, first.Select).ConfigureAwait(false);
 
-        if (last.Select != whole.Query || levels.Skip(1).Any(level => level.Aggregates || level.WindowCalls.Count > 0)
-            || levels.SkipLast(1).Any(HasModifiers) || final.Nodes().Any(node => node.Type() == "JOIN" || node.Class() == "SUBQUERY"))
-        {
+        if (last.Select != whole.Query || levels.Skip(1).Any(level => level.Aggregates || level.WindowCalls.Count > 0))
             return null;
-        }
+
+        if (levels.SkipLast(1).Any(HasModifiers) || final.Nodes().Any(node => node.Type() == "JOIN" || node.Class() == "SUBQUERY"))
+            return null;
 
         return !HasModifiers(last) ? new(keys)
             : ClearNames.OfColumns(last.Query) is not null ? null

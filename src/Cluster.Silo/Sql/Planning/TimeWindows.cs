@@ -26,13 +26,12 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
         var function = table["function"].Text("function_name");
         var arguments = QueryTree.Options(table).ToLookup(option => option.Name, option => option.Value, StringComparer.OrdinalIgnoreCase);
         var unnamed = arguments[""].ToList();
-        if (!TakesUnnamed(function!, unnamed.Count)
-            || arguments.Any(named => named.Key != "" && (named.Key.ToUpperInvariant() is not ("LATENESS" or "IDLE") || named.Count() > 1))
-            || (arguments.Contains("idle") && !arguments.Contains("lateness"))
-            || table.Nodes().Any(node => node.Class() is "SUBQUERY" or "WINDOW" || SafeFunctions.IsAggregate(node) || node.IsUnnest()))
-        {
+        var namesWrongOption = arguments.Where(named => named.Key != "")
+            .Any(named => named.Key.ToUpperInvariant() is not ("LATENESS" or "IDLE") || named.Count() > 1);
+        var lacksLateness = arguments.Contains("idle") && !arguments.Contains("lateness");
+        var hasWrongArguments = !TakesUnnamed(function!, unnamed.Count) || namesWrongOption || lacksLateness;
+        if (hasWrongArguments || table.Nodes().Any(NeedsOtherRows))
             throw Refusal.Of($"{function} does not take these arguments", Usage);
-        }
 
         var (size, every, offset) = await SizesAsync(function!, unnamed, session).ConfigureAwait(false);
         var time = await TimeAsync(unnamed[0], source, session).ConfigureAwait(false);
@@ -49,6 +48,10 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
             ? TimeSpan.FromMicroseconds(await SpanAsync(value, name, session).ConfigureAwait(false))
             : null;
     }
+
+    /// <summary>Whether a node makes an expression more than a function of one row.</summary>
+    public static bool NeedsOtherRows(JsonObject node) =>
+        node.Class() is "SUBQUERY" or "WINDOW" || SafeFunctions.IsAggregate(node) || node.IsUnnest();
 
     public static string Interval(long microseconds) => string.Create(CultureInfo.InvariantCulture, $"to_microseconds({microseconds})");
 

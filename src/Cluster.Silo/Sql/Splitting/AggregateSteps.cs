@@ -37,8 +37,9 @@ internal sealed class AggregateSteps
     public bool IsContinuous { get; init; }
 
     /// <summary>Whether the query groups or aggregates.</summary>
-    public bool IsNeeded => IsGrouped || _root["having"] is not null
-        || HasAggregate(_root["select_list"]) || HasAggregate(_root["modifiers"]) || HasAggregate(_root["qualify"]);
+    public bool IsNeeded => IsGrouped || _root["having"] is not null || CallsAggregate;
+
+    private bool CallsAggregate => HasAggregate(_root["select_list"]) || HasAggregate(_root["modifiers"]) || HasAggregate(_root["qualify"]);
 
     private bool IsGrouped => _root["group_sets"] is JsonArray { Count: > 0 } || _root.Text("aggregate_handling") != "STANDARD_HANDLING";
 
@@ -47,9 +48,11 @@ internal sealed class AggregateSteps
 
     public Steps? Split(out string? obstacle)
     {
-        _obstacle = Limits.Obstacle(_root)
-            ?? (_names.Items.Count != _query.Columns.Count ? "it groups, and selects columns by a pattern" : null)
-            ?? (_root["qualify"] is not null && !IsContinuous ? "it has QUALIFY beside aggregates" : null);
+        _obstacle = Limits.Obstacle(_root);
+        if (_obstacle is null && _names.Items.Count != _query.Columns.Count)
+            _obstacle = "it groups, and selects columns by a pattern";
+        if (_root["qualify"] is not null && !IsContinuous)
+            _obstacle ??= "it has QUALIFY beside aggregates";
         if (_obstacle is null)
             FindGroups();
 

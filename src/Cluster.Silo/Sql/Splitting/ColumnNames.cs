@@ -52,16 +52,16 @@ internal sealed class ColumnNames
             if (node.Class() == "COLUMN_REF")
             {
                 var names = node["column_names"]!.AsArray().Select(name => (string)name!).ToArray();
-                node["column_names"] = string.Join(
-                    '\n',
-                    names is [var table, var column] && !SharesColumns && !IsInput(table) && _inputs[column].Count() == 1
-                        ? [column]
-                        : names)
-                    .ToUpperInvariant();
+                if (names is [var table, var column] && IsRedundant(table, column))
+                    names = [column];
+                node["column_names"] = string.Join('\n', names).ToUpperInvariant();
             }
         }
 
         copy.Remove("alias");
         return QueryTree.ToText(copy);
     }
+
+    /// <summary>Whether a column means the same without the name of its table.</summary>
+    private bool IsRedundant(string table, string column) => !SharesColumns && !IsInput(table) && _inputs[column].Count() == 1;
 }

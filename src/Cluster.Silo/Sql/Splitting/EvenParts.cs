@@ -13,7 +13,8 @@ internal static class EvenParts
     {
         var count = InputPart.Count(table.Bytes, silos);
         var files = (table.Groups ?? []).SelectMany(group => group.Files.Select(file => group with { Files = [file] })).ToList();
-        if (files.Count < 2 || files.Count >= EnoughFiles * count || files.Exists(file => file.Csv is null || !FileSlice.CanCut(file)))
+        var hasFewFiles = files.Count >= 2 && files.Count < EnoughFiles * count;
+        if (!hasFewFiles || files.Exists(file => file.Csv is null || !FileSlice.CanCut(file)))
             return null;
 
         var (share, before) = ((table.Bytes / count) + 1, 0L);

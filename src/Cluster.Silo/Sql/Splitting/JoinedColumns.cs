@@ -128,9 +128,8 @@ internal sealed class JoinedColumns
             case [var name]:
                 // The right side of a SEMI JOIN has columns that the query does not see.
                 var seen = _query.Inputs.Count(input => string.Equals(input, name, StringComparison.OrdinalIgnoreCase));
-                return (seen == 1 || (seen == 0 && _areAllKnown)) && Tables.Count(other => Named(other, name) is not null) == 1
-                    ? Named(table, name)
-                    : null;
+                var isUnambiguous = seen == 1 || (seen == 0 && _areAllKnown);
+                return isUnambiguous && Tables.Count(other => Named(other, name) is not null) == 1 ? Named(table, name) : null;
             default:
                 return null;
         }

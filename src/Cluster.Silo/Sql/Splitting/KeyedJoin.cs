@@ -55,8 +55,9 @@ internal sealed class KeyedJoin
                 var isLarge = RowsOf(table) is { } rows && RowsOf(largest) is { } largestRows
                     ? rows * sharing.Silos >= largestRows
                     : table.Files.Bytes * sharing.Silos >= largest.Files.Bytes;
-                var pays = sharing.ExchangesAll || table.Files.IsText ? isNeeded || isLarge : isLarge && join.IsCheap(columns, sharing);
-                return pays ? join : null;
+                if (sharing.ExchangesAll || table.Files.IsText)
+                    return isNeeded || isLarge ? join : null;
+                return isLarge && join.IsCheap(columns, sharing) ? join : null;
             }
         }
 
@@ -114,8 +115,12 @@ internal sealed class KeyedJoin
     }
 
     /// <summary>Returns a type in which equal values of two columns have the same hash, or null if none is guaranteed.</summary>
-    private static string? CommonType(string first, string second) =>
-        first == second ? first : IntegerTypes.Contains(first) && IntegerTypes.Contains(second) ? "HUGEINT" : null;
+    private static string? CommonType(string first, string second)
+    {
+        if (first == second)
+            return first;
+        return IntegerTypes.Contains(first) && IntegerTypes.Contains(second) ? "HUGEINT" : null;
+    }
 }
 
 /// <summary>A table that is divided by a key.</summary>

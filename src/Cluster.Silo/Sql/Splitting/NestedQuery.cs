@@ -43,7 +43,9 @@ internal sealed class NestedQuery
     {
         // The outer query runs once, so it may call any function. But it must also survive conversion back to SQL.
         var root = query.Query;
-        if (query.HasTargetTypes || (query.Obstacle ?? SafeSyntax.Obstacle(root) ?? ClearNames.OfTables(query)) is not null)
+        if (query.HasTargetTypes || query.Obstacle is not null)
+            return [];
+        if (SafeSyntax.Obstacle(root) is not null || ClearNames.OfTables(query) is not null)
             return [];
 
         var largest = root.Nodes().Select(PartitionedTable.At).OfType<PartitionedTable>().MaxBy(table => table.Files.Bytes);

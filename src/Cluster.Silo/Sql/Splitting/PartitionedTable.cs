@@ -119,11 +119,15 @@ internal sealed class PartitionedTable
     };
 
     /// <summary>Whether a query processes each row independently of the others.</summary>
-    private static bool OnlySelects(JsonObject query) =>
-        query.Type() == "SELECT_NODE" && !query.Items("modifiers").Any() && !query["cte_map"]!.Items("map").Any()
-            && !query.Items("group_expressions").Any()
-        && query.Text("aggregate_handling") == "STANDARD_HANDLING" && query["having"] is null && query["qualify"] is null
-        && query["group_sets"] is JsonArray { Count: 0 } && !query["select_list"].Nodes().Any(SafeFunctions.IsAggregate);
+    private static bool OnlySelects(JsonObject query)
+    {
+        if (query.Type() != "SELECT_NODE" || query.Items("modifiers").Any() || query["cte_map"]!.Items("map").Any())
+            return false;
+        var isGrouped = query.Items("group_expressions").Any() || query.Text("aggregate_handling") != "STANDARD_HANDLING"
+            || query["group_sets"] is not JsonArray { Count: 0 };
+        var filtersResults = query["having"] is not null || query["qualify"] is not null;
+        return !isGrouped && !filtersResults && !query["select_list"].Nodes().Any(SafeFunctions.IsAggregate);
+    }
 
     private static bool IsReferenceTo(JsonObject table, JsonObject named) =>
         string.Equals(table.Text("table_name"), named.Text("key"), StringComparison.OrdinalIgnoreCase)

@@ -26,9 +26,7 @@ internal static class PresentTime
         var columns = ClearNames.Defined(query).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var node in query.Query.Nodes().ToList())
         {
-            var name = node.Class() == "FUNCTION" && !node.Items("children").Any() ? node.Text("function_name")
-                : node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) && !columns.Contains(plain) ? plain
-                : null;
+            var name = CalledWithoutArguments(node, columns);
             if (name is not null && Types.TryGetValue(name, out var type))
             {
                 var text = now.UtcDateTime.ToString(
@@ -36,5 +34,14 @@ internal static class PresentTime
                 node.ReplaceWith(Tree.Cast(Tree.Constant(text), type).Named(node.Text("alias") ?? ""));
             }
         }
+    }
+
+    private static string? CalledWithoutArguments(JsonObject node, HashSet<string> columns)
+    {
+        if (node.Class() == "FUNCTION" && !node.Items("children").Any())
+            return node.Text("function_name");
+        if (node.PlainColumn() is not { } plain)
+            return null;
+        return SameEverywhere.IsPlainFunction(plain) && !columns.Contains(plain) ? plain : null;
     }
 }

@@ -30,8 +30,11 @@ internal sealed class RowSteps
         _isDistinct = _root.Items("modifiers").Any(modifier => modifier.Type() == "DISTINCT_MODIFIER");
     }
 
-    private bool EndsEarly =>
-        !_takesAny && _order is null && !_isDistinct && _root["where_clause"] is null && (_limit is not null || _maxRows < int.MaxValue);
+    private bool EndsEarly => !_takesAny && KeepsEveryRowInOrder && HasRowLimit;
+
+    private bool KeepsEveryRowInOrder => _order is null && !_isDistinct && _root["where_clause"] is null;
+
+    private bool HasRowLimit => _limit is not null || _maxRows < int.MaxValue;
 
     public Steps? Split(out string? obstacle)
     {

@@ -102,7 +102,10 @@ internal static class SafeSyntax
 
         foreach (var (field, value) in node)
         {
-            if (IsSet(value) && !allowed.Contains(field) && !(node.Text(field) is { } text && allowed.Contains($"{field}={text}")))
+            if (!IsSet(value) || allowed.Contains(field))
+                continue;
+            var hasAllowedValue = node.Text(field) is { } text && allowed.Contains($"{field}={text}");
+            if (!hasAllowedValue)
                 return Reasons.GetValueOrDefault(field) ?? Unlisted($"{field} {node.Text(field)}".TrimEnd());
         }
 

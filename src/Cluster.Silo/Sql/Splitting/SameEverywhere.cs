@@ -90,8 +90,12 @@ internal sealed class SameEverywhere(QueryAnalysis query)
             subquery.OwnSelect() is not { } outer
             || !subquery.Above().Prepend(subquery).Any(node => node == outer["where_clause"] || node == outer["from_table"]));
 
-        bool IsOwn(JsonObject column) => column["column_names"]!.AsArray().Select(name => (string)name!).ToArray() is var names
-            && (names.Length == 1 || (names.Length == 2 && names[0].Equals(table?.Alias, StringComparison.OrdinalIgnoreCase)))
-            && table?.Files.Columns?.Any(own => own.Name.Equals(names[^1], StringComparison.OrdinalIgnoreCase)) == true;
+        bool IsOwn(JsonObject column)
+        {
+            var names = column["column_names"]!.AsArray().Select(name => (string)name!).ToArray();
+            var namesTable = names.Length == 2 && names[0].Equals(table?.Alias, StringComparison.OrdinalIgnoreCase);
+            return (names.Length == 1 || namesTable)
+                && table?.Files.Columns?.Any(own => own.Name.Equals(names[^1], StringComparison.OrdinalIgnoreCase)) == true;
+        }
     }
 }

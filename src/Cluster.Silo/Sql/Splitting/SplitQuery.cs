@@ -46,9 +46,10 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         var table = PartitionedTable.Find(root);
         var join = KeyedJoin.Find(query, sharing, isNeeded: table is null);
         var split = Create(query, table, join, sharing, out obstacle);
-        return split is null || join is null || (table is null && sharing.ExchangesAll)
-            ? split
-            : split with { Samples = join.Samples(query, sharing), Instead = () => Create(query, table, null, sharing, out _) };
+        var mustExchange = table is null && sharing.ExchangesAll;
+        if (split is null || join is null || mustExchange)
+            return split;
+        return split with { Samples = join.Samples(query, sharing), Instead = () => Create(query, table, null, sharing, out _) };
     }
 
     private static SplitQuery? Create(QueryAnalysis query, PartitionedTable? table, KeyedJoin? join, Sharing sharing, out string? obstacle)
@@ -97,9 +98,13 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             Instead = () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values ? ByKeys(values) ?? split : split,
         };
 
-        SplitQuery? ByKeys(Steps values) => KeyShares.Split(query, values, table.Name, sharing) is not { } shares ? null
-            : silos > KeyShares.FewSilos && sharing.Packs && table.Files.CanPack ? ByRows(query, values, table, parts, null, sharing)
-            : shares;
+        SplitQuery? ByKeys(Steps values)
+        {
+            if (KeyShares.Split(query, values, table.Name, sharing) is not { } shares)
+                return null;
+            var prefersPackedRows = silos > KeyShares.FewSilos && sharing.Packs && table.Files.CanPack;
+            return prefersPackedRows ? ByRows(query, values, table, parts, null, sharing) : shares;
+        }
     }
 
     /// <summary>Each part reads some rows of the table, or of both tables of the join if there is one.</summary>

@@ -11,8 +11,12 @@ internal static class Tree
     public static string? Type(this JsonNode node) => Text(node, "type");
 
     /// <summary>The value of a string property; null if it is absent or has another type.</summary>
-    public static string? Text(this JsonNode? node, string property) =>
-        node is JsonObject tree && tree[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
+    public static string? Text(this JsonNode? node, string property)
+    {
+        if (node is not JsonObject tree || tree[property] is not JsonValue value)
+            return null;
+        return value.TryGetValue<string>(out var text) ? text : null;
+    }
 
     /// <summary>The items of a property; none when it is absent.</summary>
     public static IEnumerable<JsonObject> Items(this JsonNode node, string property) =>

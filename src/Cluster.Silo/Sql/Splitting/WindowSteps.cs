@@ -45,8 +45,9 @@ internal sealed class WindowSteps
         var keys = _windows[0].Items("partitions")
             .Where(key => _windows.TrueForAll(window => window.Items("partitions").Any(other => _names.Key(other) == _names.Key(key))))
             .ToList();
-        _obstacle = Limits.Obstacle(_root)
-            ?? (keys.Count == 0 && !IsContinuous ? "its window functions have no PARTITION BY in common" : null);
+        _obstacle = Limits.Obstacle(_root);
+        if (keys.Count == 0 && !IsContinuous)
+            _obstacle ??= "its window functions have no PARTITION BY in common";
         var items = Items().ToList();
         if (items.Count != _query.Columns.Count)
             _obstacle ??= "it has window functions, and selects columns by a pattern";

@@ -6,8 +6,9 @@ namespace Cluster.Silo.Sql.Statements;
 internal sealed class SharedFileWrite(QueryOutput output, StagingFolder staging) : SharedWrite(output, staging)
 {
     /// <summary>Compressed text is left out, because some readers stop without an error after the first of several frames.</summary>
-    protected override bool IsDivisible => !Output.IsRepeatable
-        && (Output.Format == QueryOutput.Parquet || !(Output.Options.ContainsKey("ARRAY") || Output.Options.ContainsKey("COMPRESSION")));
+    protected override bool IsDivisible => !Output.IsRepeatable && (Output.Format == QueryOutput.Parquet || HasPlainLines);
+
+    private bool HasPlainLines => !Output.Options.ContainsKey("ARRAY") && !Output.Options.ContainsKey("COMPRESSION");
 
     public override async Task<(WrittenRows? Rows, string? Obstacle)> CombineAsync(IReadOnlyList<string> paths, CancellationToken stop)
     {

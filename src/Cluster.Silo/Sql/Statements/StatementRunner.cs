@@ -47,8 +47,15 @@ internal sealed class StatementRunner(
     private async Task<SqlStatementResult> ExecuteAsync(StatementAttempt attempt, CancellationToken cancellationToken)
     {
         var statement = StatementParser.Parse(attempt.Order.Question);
-        var name = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name
-            ?? (statement as RenameTable)?.NewName ?? (statement is DropName { IsView: true } dropped ? dropped.Name : null);
+        var name = statement switch
+        {
+            CreateTable table => table.Name,
+            AttachTable attached => attached.Name,
+            CreateView view => view.Name,
+            RenameTable renamed => renamed.NewName,
+            DropName { IsView: true } dropped => dropped.Name,
+            _ => null,
+        };
         if (name is not null && streams is not null)
             await streams.ThrowIfStreamAsync(name, cancellationToken).ConfigureAwait(false);
 

@@ -78,7 +78,7 @@ internal sealed class QueryWorkers(
         QueryWorker? worker = null;
         try
         {
-            worker = Take() ?? QueryWorker.Start(_options.Worker, stores is null || cache is null ? null : new WorkerFiles(stores, cache));
+            worker = Take() ?? QueryWorker.Start(_options.Worker, CreateFiles());
             var result = await work(worker, Request(question), either.Token).ConfigureAwait(false);
 
             // A cancellation just after the response kills the process, which may still look alive to the next query.
@@ -108,6 +108,8 @@ internal sealed class QueryWorkers(
             _places.Release();
         }
     }
+
+    private WorkerFiles? CreateFiles() => stores is null || cache is null ? null : new WorkerFiles(stores, cache);
 
     public void Dispose()
     {
@@ -181,7 +183,8 @@ internal sealed class QueryWorkers(
         await Task.Delay(IdleTimeout, time).ConfigureAwait(false);
         lock (_idle)
         {
-            if (worker.Queries == queries && !(_options.KeepWorker && _idle.Count == 1) && _idle.Remove(worker))
+            var staysWarm = _options.KeepWorker && _idle.Count == 1;
+            if (worker.Queries == queries && !staysWarm && _idle.Remove(worker))
                 worker.Dispose();
         }
     }

@@ -60,7 +60,8 @@ internal sealed partial class WriteAheadLog
             {
                 if (_closed.TryDequeue(out var closed))
                     return closed;
-                if (_filling.Count > 0 && (_filling.IsUrgent || !wait || _stopping || hasWaited))
+                var mayLinger = wait && !_stopping && !hasWaited;
+                if (_filling.Count > 0 && (_filling.IsUrgent || !mayLinger))
                 {
                     var batch = _filling;
                     _filling = NextBatch();

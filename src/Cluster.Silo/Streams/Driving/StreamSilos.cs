@@ -210,22 +210,27 @@ internal sealed class StreamSilos(
         _losses.Note(Record);
         _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
-
         PublishedProgress = ProgressOf(Record);
-
-        // The first epoch of a run is short, so that results resume quickly after a crash.
-        var interval = Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause
-            : _hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0) ? ShortInterval
-            : CatchesUpCheaply ? services.DeletionCosts.IntervalFor(_plan, least: Pause)
-            : _followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }) ? LongInterval
-            : IsSteady ? _plan.Interval ?? services.DeletionCosts.IntervalFor(_plan, least: EpochInterval)
-            : EpochInterval;
-        var pause = Task.Delay(interval, services.Time, stopping);
+        var pause = Task.Delay(ChooseInterval(), services.Time, stopping);
 
         // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
         (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
+    }
+
+    private TimeSpan ChooseInterval()
+    {
+        // The first epoch of a run is short, so that results resume quickly after a crash.
+        if (Active.Count == 0 || (_isNewRun && Record.Failures == 0))
+            return Pause;
+        if (_hasShortEpochs && Record.Failures == 0 && Reports.Any(report => report.Events > 0))
+            return ShortInterval;
+        if (CatchesUpCheaply)
+            return services.DeletionCosts.IntervalFor(_plan, least: Pause);
+        if (_followsDatabase && Reports.Any(report => report is { Events: > BacklogEvents, Reading.Lag: > 0 }))
+            return LongInterval;
+        return IsSteady ? _plan.Interval ?? services.DeletionCosts.IntervalFor(_plan, least: EpochInterval) : EpochInterval;
     }
 
     private async Task WatchAsync(IReadOnlyList<string> silos)

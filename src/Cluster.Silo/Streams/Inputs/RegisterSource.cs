@@ -127,7 +127,10 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                 return;
 
             _probe = null;
-            if (await probe is { } found && _last is not null && (found.Version <= _last.Version || !Register<T>.IsChange(_last, found)))
+            if (await probe is not { } found || _last is null)
+                return;
+
+            if (found.Version <= _last.Version || !Register<T>.IsChange(_last, found))
                 (_confirmedAt, _unansweredSince) = (_probedAt, null);
         }
 

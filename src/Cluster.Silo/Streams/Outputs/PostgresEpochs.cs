@@ -83,8 +83,12 @@ internal sealed class PostgresEpochs(StreamOutput output)
             var epochs = rows.ToDictionary(row => (string)row[0]!, row => (long)row[1]!);
 
             // A shared row without a claim was written by an older silo, and so belongs to no stream that was created since.
-            if (epochs.ContainsKey(_own) || epochs.ContainsKey(_owner) || (output.Format > 0 && epochs.ContainsKey(_shared)))
-                return (!epochs.ContainsKey(_own) && epochs.TryGetValue(_owner, out var claim) && claim == _claim ? _shared : _own, epochs);
+            if (epochs.ContainsKey(_own))
+                return (_own, epochs);
+            if (epochs.TryGetValue(_owner, out var claim))
+                return (claim == _claim ? _shared : _own, epochs);
+            if (output.Format > 0 && epochs.ContainsKey(_shared))
+                return (_own, epochs);
 
             await connection.ExecuteAsync(
                 $"INSERT INTO {Table} VALUES ($1, $2) ON CONFLICT DO NOTHING", [_owner, _claim], cancellationToken);

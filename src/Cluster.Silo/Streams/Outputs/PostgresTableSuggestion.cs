@@ -36,10 +36,12 @@ internal static class PostgresTableSuggestion
             && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
 
     /// <summary>ProductId becomes product_id.</summary>
-    private static string Name(string property) =>
-        string.Concat(
-            property.Select((letter, i) => i > 0 && char.IsUpper(letter) && !char.IsUpper(property[i - 1]) ? $"_{letter}" : $"{letter}"))
-            .ToLowerInvariant();
+    private static string Name(string property)
+    {
+        return string.Concat(property.Select((letter, i) => BeginsWord(i) ? $"_{letter}" : $"{letter}")).ToLowerInvariant();
+
+        bool BeginsWord(int i) => i > 0 && char.IsUpper(property[i]) && !char.IsUpper(property[i - 1]);
+    }
 
     private static string TypeOf(Type type)
     {

@@ -157,7 +157,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             return 0;
         }
 
-        while (state.Length == MaxSegments && count > 1 && (count == MaxSegments || state[count - 1].Bytes.Length <= 2 * added))
+        if (count < MaxSegments)
+            return count;
+
+        while (count > 1 && (count == MaxSegments || state[count - 1].Bytes.Length <= 2 * added))
             added += state[--count].Bytes.Length;
 
         return count;
@@ -194,7 +197,8 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
         var hasSameTables = published?.Time == plan.Refreshes;
         var shared = HasPublishedAtHome ? epoch.Shuffle : null;
-        if (epoch.Blocks.Count == 0 && (_isByKeys || (hasSameTables && shared is null && epoch.Shuffle?.MovesState != true)))
+        var keepsResult = hasSameTables && shared is null && epoch.Shuffle?.MovesState != true;
+        if (epoch.Blocks.Count == 0 && (_isByKeys || keepsResult))
             return new MergedEpoch(epoch.State, [], []);
 
         var (old, current) = _isByKeys

@@ -23,7 +23,8 @@ internal sealed class KeptRows(SqlSettings settings, bool hasSink, int maxBytes 
     {
         var kept = state.Where(segment => segment.Kind is SegmentKind.Kept or SegmentKind.Dropped && segment.Time > now).ToList();
         var end = ExpiryOf(now);
-        if (lines.Length == 0 || settings.Keep == TimeSpan.Zero || (kept is [{ Kind: SegmentKind.Dropped } dropped] && dropped.Time >= end))
+        var isAlreadyDropped = kept is [{ Kind: SegmentKind.Dropped } dropped] && dropped.Time >= end;
+        if (lines.Length == 0 || settings.Keep == TimeSpan.Zero || isAlreadyDropped)
             return kept;
 
         if (kept.Sum(segment => (long)segment.Bytes.Length) + lines.Length > maxBytes)

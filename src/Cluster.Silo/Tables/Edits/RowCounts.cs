@@ -11,7 +11,8 @@ internal readonly record struct RowCounts(long Inserted, long Updated, long Dele
     public static RowCounts Of(IReadOnlyList<LogAction> commit)
     {
         var metrics = commit.FirstOrDefault(action => action.CommitInfo is not null)?.CommitInfo![Metrics];
-        return new(Read("numInsertedRows") ?? Read("numOutputRows") ?? 0, Read("numUpdatedRows") ?? 0, Read("numDeletedRows") ?? 0);
+        var inserted = Read("numInsertedRows") ?? Read("numOutputRows") ?? 0;
+        return new(inserted, Read("numUpdatedRows") ?? 0, Read("numDeletedRows") ?? 0);
 
         long? Read(string name) => long.TryParse($"{metrics?[name]}", CultureInfo.InvariantCulture, out var count) ? count : null;
     }

@@ -74,7 +74,8 @@ internal sealed partial class DeltaLog
             var hasStruct = (await store.ReadAsync(file.File, cancellationToken)).AsSpan().IndexOf("stats_parsed"u8) >= 0;
             var actions = await ReadAsync(file, cancellationToken);
             var erased = actions.Select(Erase).ToList();
-            if (!erased.SequenceEqual(actions) || (hasStruct && actions.Any(one => one.Add is { } add && IsGone(add.Path))))
+            var hasStaleStruct = hasStruct && actions.Any(one => one.Add is { } add && IsGone(add.Path));
+            if (hasStaleStruct || !erased.SequenceEqual(actions))
                 await store.OverwriteAsync(file.File, await Checkpoints.WriteAsync(erased, cancellationToken), cancellationToken);
         }
 

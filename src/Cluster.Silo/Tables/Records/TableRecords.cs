@@ -98,7 +98,9 @@ internal static class TableRecords
     private static bool Fits(string property, string column) => property == column
         || (property, column) is ("byte" or "short" or "integer" or "float", "double") or ("timestamp_ntz", "timestamp")
         || (TableTypes.IsInteger(property) && TableTypes.IsInteger(column))
-        || (TableTypes.AsDecimal(column) is not null && (TableTypes.IsInteger(property) || TableTypes.AsDecimal(property) is not null));
+        || (TableTypes.AsDecimal(column) is not null && IsExactNumber(property));
+
+    private static bool IsExactNumber(string type) => TableTypes.IsInteger(type) || TableTypes.AsDecimal(type) is not null;
 
     private static (TableColumn Column, Expression Value)[] PropertiesOf(
         ParameterExpression item, RowField[]? fields, TableSchema? schema = null)

@@ -21,8 +21,12 @@ internal sealed partial class ParticipantHost
 
             // A record without items may follow a deleted one. The floor is read after the write, so that no deletion comes between.
             var mayFollowDeleted = record.Items.IsEmpty && version is { } written && written.ChangesSince(RegisterVersion.None) != 1;
-            if (mayFollowDeleted && (await services.Floor.ReadAsync() ?? throw NoQuorum()) is var floor && floor >= record.Stamp.Epoch)
-                version = await TryWriteAsync(version!.Value, record = record.TakeOver(_owner, floor));
+            if (mayFollowDeleted)
+            {
+                var floor = await services.Floor.ReadAsync() ?? throw NoQuorum();
+                if (floor >= record.Stamp.Epoch)
+                    version = await TryWriteAsync(version!.Value, record = record.TakeOver(_owner, floor));
+            }
             if (version is null)
                 continue;
 

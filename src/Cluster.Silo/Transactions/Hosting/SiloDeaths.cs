@@ -12,8 +12,17 @@ internal sealed class SiloDeaths(SiloWatch silos, TimeProvider time) : ILifecycl
     private long _last;
 
     /// <summary>The time since the last death, or null if no silo died in the last minute.</summary>
-    public TimeSpan? SinceLast =>
-        Interlocked.Read(ref _last) is var last and not 0 && time.GetElapsedTime(last) is var since && since < Remembered ? since : null;
+    public TimeSpan? SinceLast
+    {
+        get
+        {
+            var last = Interlocked.Read(ref _last);
+            if (last == 0)
+                return null;
+            var since = time.GetElapsedTime(last);
+            return since < Remembered ? since : null;
+        }
+    }
 
     public void Participate(ISiloLifecycle lifecycle) => silos.Changed += change =>
     {

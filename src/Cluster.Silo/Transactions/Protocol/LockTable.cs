@@ -22,8 +22,12 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
     public bool HasEvents => _granted is not null || _wounded is not null || _passedOver is not null;
 
     /// <summary>Whether the owner holds the item's lock in the given mode or a stronger one.</summary>
-    public bool Holds(LockOwner owner, string item, bool exclusive) =>
-        _locks.TryGetValue(item, out var found) && found.Holders.TryGetValue(owner, out var held) && (held || !exclusive);
+    public bool Holds(LockOwner owner, string item, bool exclusive)
+    {
+        if (!_locks.TryGetValue(item, out var found) || !found.Holders.TryGetValue(owner, out var isExclusive))
+            return false;
+        return isExclusive || !exclusive;
+    }
 
     /// <summary>Requests or upgrades a lock. <see cref="TakeGranted"/> reports the grant, which may be immediate.</summary>
     public void Acquire(LockOwner owner, string item, bool exclusive)

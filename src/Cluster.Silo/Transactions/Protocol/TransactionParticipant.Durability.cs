@@ -110,7 +110,8 @@ internal sealed partial class TransactionParticipant
 
     private void StartSyncIfDue()
     {
-        if (IsStopped || _syncing is not null || _dueAt is not { } due || due > _now)
+        var isDue = _dueAt is { } due && due <= _now;
+        if (IsStopped || _syncing is not null || !isDue)
             return;
         _dueAt = null;
         if (!ReferenceEquals(_record, _durable))

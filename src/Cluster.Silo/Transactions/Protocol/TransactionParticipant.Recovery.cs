@@ -172,7 +172,9 @@ internal sealed partial class TransactionParticipant
         {
             return;
         }
-        if ((prepared.HasAllWriters || !_rules.RequiresFullWriterList) && (promise.Dependencies.Count == 0 || !_rules.CountsWhenBinding))
+        var knowsWriters = prepared.HasAllWriters || !_rules.RequiresFullWriterList;
+        var isBinding = promise.Dependencies.Count == 0 || !_rules.CountsWhenBinding;
+        if (knowsWriters && isBinding)
             Apply(promise);
     }
 
@@ -285,12 +287,12 @@ internal sealed partial class TransactionParticipant
     /// </summary>
     private void ForgetIfConfirmed(SessionId session)
     {
-        if ((_durable.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable)
-            && _record.Committed.TryGetValue(session, out var committed) && (committed.IsAcknowledged || !_rules.RemembersForCoordinator)
-            && _remembered[session].IsConfirmed)
-        {
+        var isDurable = _durable.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable;
+        if (!isDurable || !_record.Committed.TryGetValue(session, out var committed))
+            return;
+        var isAcknowledged = committed.IsAcknowledged || !_rules.RemembersForCoordinator;
+        if (isAcknowledged && _remembered[session].IsConfirmed)
             Forget(_record.Forget(session), session);
-        }
     }
 
     private void Forget(ParticipantRecord record, SessionId session)

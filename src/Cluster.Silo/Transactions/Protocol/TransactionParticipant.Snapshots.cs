@@ -29,8 +29,7 @@ internal sealed partial class TransactionParticipant
     {
         foreach (var (item, version) in request.Versions)
         {
-            if (VersionOf(item) != version
-                || (_rules.ChecksPromises && (_promised.ContainsKey(item) || _locks.IsHeldExclusively(item))))
+            if (VersionOf(item) != version || MayChangeSoon(item))
             {
                 Reply(from, new VoteReply(request.Transaction, _name, null, Vote.No));
                 return;
@@ -39,4 +38,6 @@ internal sealed partial class TransactionParticipant
 
         AfterSync(request, () => Reply(from, new VoteReply(request.Transaction, _name, null, Vote.Yes)));
     }
+
+    private bool MayChangeSoon(string item) => _rules.ChecksPromises && (_promised.ContainsKey(item) || _locks.IsHeldExclusively(item));
 }

@@ -56,6 +56,10 @@ internal sealed record SeenValues(double Min, double Max, bool HasMissing, bool 
     }
 
     // A value is far if its distance from the range exceeds the range's width.
-    private bool IsFar(double value) =>
-        (value < Min - (Max - Min) || value > Max + (Max - Min)) && !(HasInfinity && double.IsInfinity(value));
+    private bool IsFar(double value)
+    {
+        var width = Max - Min;
+        var isSeenInfinity = HasInfinity && double.IsInfinity(value);
+        return !isSeenInfinity && (value < Min - width || value > Max + width);
+    }
 }

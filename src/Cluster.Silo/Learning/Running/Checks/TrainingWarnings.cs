@@ -87,7 +87,8 @@ internal static class TrainingWarnings
                         + "(SplitByTimeAsync).";
                 }
 
-                if (isCategory && column.Warning is null && estimator is HistGradientBoosting boosting && features.Encoder!.IsOrdinal
+                var isSoundCategory = isCategory && column.Warning is null;
+                if (isSoundCategory && estimator is HistGradientBoosting boosting && features.Encoder!.IsOrdinal
                     && PercentRare(values, features.Encoder.Categories[^(used.Length - place)], rows, boosting) is >= 10 and var percent)
                 {
                     yield return $"In {percent}% of the rows, column '{column.Name}' has a category that is too rare to learn from. "

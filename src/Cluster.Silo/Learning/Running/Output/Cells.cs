@@ -41,10 +41,11 @@ internal abstract class Cells(DataField described)
         cells.Load(group, column);
 
         // The library silently rounds long decimals and nanosecond timestamps.
-        if (cells is Cells<decimal> decimals && column is DecimalDataField { Precision: > DecimalDigits, Scale: var scale }
-            && (decimal)Math.Pow(10, DecimalDigits - scale) is var limit && decimals.Values.Exists(value => Math.Abs(value ?? 0) >= limit))
+        if (cells is Cells<decimal> decimals && column is DecimalDataField { Precision: > DecimalDigits, Scale: var scale })
         {
-            throw new ParquetTypeException($"holds decimals of more than {DecimalDigits} digits.");
+            var limit = (decimal)Math.Pow(10, DecimalDigits - scale);
+            if (decimals.Values.Exists(value => Math.Abs(value ?? 0) >= limit))
+                throw new ParquetTypeException($"holds decimals of more than {DecimalDigits} digits.");
         }
         if (column is DateTimeDataField { Unit: DateTimeTimeUnit.Nanos })
         {

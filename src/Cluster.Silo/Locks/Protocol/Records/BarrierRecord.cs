@@ -33,7 +33,8 @@ internal sealed record BarrierRecord
 
     public (BarrierRecord Changed, BarrierNews Result) Signal(Guid id, long phase, long attempt)
     {
-        if (!IsAwaited(id, phase) || Members.Any(m => m.Id == id && (m.HasReached || attempt <= m.Withdrawn)))
+        var isRepeatedOrWithdrawn = Members.Any(m => m.Id == id && (m.HasReached || attempt <= m.Withdrawn));
+        if (!IsAwaited(id, phase) || isRepeatedOrWithdrawn)
             return (this, StatusFor(id));
         var signalled = With(id, member => member with { HasReached = true });
         if (signalled.Members.Count == Participants && signalled.Members.All(m => m.HasReached))

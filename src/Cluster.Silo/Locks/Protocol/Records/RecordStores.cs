@@ -101,7 +101,8 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
             return WriteAsync(other, RecordRole.Standby, new LockShardRecord { Epoch = live.Epoch });
 
         // Once only: a register drops the claims of a hand-over that is too large.
-        if (isFirst && other.Record.Claims is not null && live.Record.Claims is null && other.Record.IsOfSameActivation(live.Record))
+        var mayRestoreClaims = isFirst && other.Record.Claims is not null && live.Record.Claims is null;
+        if (mayRestoreClaims && other.Record.IsOfSameActivation(live.Record))
             return WriteAsync(live, RecordRole.Live, other.Record);
         return moves ? WriteAsync(live, RecordRole.Leaving, live.Record) : null;
     }

@@ -54,6 +54,11 @@ internal static class StoredValue
         stored is [Expiring, ..] && stored.Length > ExpiryBytes ? BinaryPrimitives.ReadInt64LittleEndian(stored[1..]) : null;
 
     /// <summary>Returns the expiry of a time to live that starts now. Null means never, or after the year 9999.</summary>
-    public static DateTimeOffset? EndAfter(TimeSpan? timeToLive, TimeProvider time) =>
-        timeToLive is { } lasts && time.GetUtcNow() is var now && lasts < DateTimeOffset.MaxValue - now ? now + lasts : null;
+    public static DateTimeOffset? EndAfter(TimeSpan? timeToLive, TimeProvider time)
+    {
+        if (timeToLive is not { } lasts)
+            return null;
+        var now = time.GetUtcNow();
+        return lasts < DateTimeOffset.MaxValue - now ? now + lasts : null;
+    }
 }

@@ -13,10 +13,14 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
         configurations[shard] is { IsActive: true } active && silos.Count(silo => silo.Votes(shard, active)) >= active.Quorum;
 
     /// <summary>Whether all replicas of a silo vote and need no sweep. A silo of 0.3.0 or earlier would not report a change.</summary>
-    public bool IsSettled(string name) =>
-        silos.FirstOrDefault(silo => silo.Name == name) is { Voting: not null, ShardsToSweep: { } untidy, IsLeaving: false } status
-        && configurations.Index().All(shard => !shard.Item.Members.Any(member => member.Name == name)
-            || (shard.Item.IsActive && status.Votes(shard.Index, shard.Item) && !untidy.Contains(shard.Index)));
+    public bool IsSettled(string name)
+    {
+        if (silos.FirstOrDefault(silo => silo.Name == name) is not { Voting: not null, ShardsToSweep: { } untidy, IsLeaving: false } status)
+            return false;
+        return configurations.Index()
+            .Where(shard => shard.Item.Members.Any(member => member.Name == name))
+            .All(shard => shard.Item.IsActive && status.Votes(shard.Index, shard.Item) && !untidy.Contains(shard.Index));
+    }
 
     /// <summary>Names the silos that these shards lack.</summary>
     public string Explain(IReadOnlyCollection<int> shards)

@@ -27,8 +27,11 @@ internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeP
     }
 
     /// <summary>Returns the host, or a substitute that drops every call while the link is cut.</summary>
-    public IReplicaHost Over(string silo, IReplicaHost host) =>
-        _cut is { } cut && cut.Silos.Contains(silo) && time.GetElapsedTime(cut.Since) < cut.For ? new LostReplicaHost(silo, time) : host;
+    public IReplicaHost Over(string silo, IReplicaHost host)
+    {
+        var isLost = _cut is { } cut && cut.Silos.Contains(silo) && time.GetElapsedTime(cut.Since) < cut.For;
+        return isLost ? new LostReplicaHost(silo, time) : host;
+    }
 
     private sealed record Cut(HashSet<string> Silos, long Since, TimeSpan For);
 }

@@ -19,7 +19,8 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
     {
         if (silo == hosts.Local)
             return 0;
-        if (hosts.IsUnreachable(silo) || hosts.Find(silo) is null || _silent.IsAvoided(silo) || configurations.Latest is not { } map)
+        var isUnavailable = hosts.IsUnreachable(silo) || hosts.Find(silo) is null || _silent.IsAvoided(silo);
+        if (isUnavailable || configurations.Latest is not { } map)
             return Last;
         if (_order is not { } order || !ReferenceEquals(order.Map, map))
             _order = order = new Order(map, map.DistancesFrom(hosts.Local));

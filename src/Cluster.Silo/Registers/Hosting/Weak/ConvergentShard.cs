@@ -202,7 +202,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.AcceptsFormerMembers || _others.Contains(from)))
+            if (message is TreeMessage or LeavesMessage && AwaitsTransfer)
+                return;
+            if (!_strong.AcceptsFormerMembers && !_others.Contains(from))
                 return;
             var agrees = message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root;
             _hasReceived |= !agrees;
@@ -234,7 +236,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            var isActive = _wasRead || _hasReceived || _lastRoot != Store.Tree.Root || _replica.AwaitsConfirmation;
+            var hasChanged = _hasReceived || _lastRoot != Store.Tree.Root;
+            var isActive = _wasRead || hasChanged || _replica.AwaitsConfirmation;
             (_hasReceived, _lastRoot) = (false, Store.Tree.Root);
             return isActive || _replica.HasOutput;
         }
@@ -245,7 +248,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         lock (_gate)
         {
             // A non-member compares only if it has weak writes to hand off, because a comparison would send it the whole shard.
-            _replica.Tick(AwaitsTransfer || (_memberSince is null && !HasWeakWrites()) ? null : partner, wantsComparisons: _wasRead);
+            var skipsComparison = AwaitsTransfer || (_memberSince is null && !HasWeakWrites());
+            _replica.Tick(skipsComparison ? null : partner, wantsComparisons: _wasRead);
             _wasRead = false;
             if (_replica.HasOutput)
                 ScheduleFlush(isUrgent: true);

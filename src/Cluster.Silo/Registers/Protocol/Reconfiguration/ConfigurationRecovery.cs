@@ -25,7 +25,8 @@ internal static class ConfigurationRecovery
     {
         var last = found.Select(replica => replica.Epoch).Append(kept.Epoch).Max();
         var continued = TryFindNewest(kept, found, isEverySiloHere);
-        if (continued is null && isInMemory && IsLost(kept.IsActive || kept.SourceEpoch == 0 ? kept.Members : kept.Sources, found))
+        var holders = kept.IsActive || kept.SourceEpoch == 0 ? kept.Members : kept.Sources;
+        if (continued is null && isInMemory && IsLost(holders, found))
             continued = kept;
         return continued is null ? null : continued.Next(continued.Members) with { Epoch = last + Ahead };
     }

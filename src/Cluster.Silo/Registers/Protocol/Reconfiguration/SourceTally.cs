@@ -13,10 +13,13 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     private bool _hasWaited;
 
     /// <summary>Whether the sources that sent their last page hold every acknowledged write.</summary>
-    public bool IsEnough =>
-        CountCompleted(Recall.Whole) >= _quorum
-        || (_hasWaited && CountCompleted(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum)
-        || (!Silent.Any() && CountCompleted(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum);
+    public bool IsEnough => CountCompleted(Recall.Whole) >= _quorum || HasQuorumWithRestarted || HasAllDespiteLosses;
+
+    private bool HasQuorumWithRestarted =>
+        _hasWaited && CountCompleted(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum;
+
+    /// <summary>Whether every source has answered, and fewer than a quorum have lost their data.</summary>
+    private bool HasAllDespiteLosses => !Silent.Any() && CountCompleted(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum;
 
     /// <summary>The sources that have neither sent their last page nor reported that they have no data.</summary>
     public IEnumerable<string> Silent => With(Recall.Unknown);

@@ -27,8 +27,10 @@ internal sealed class StateTransfer
     /// <summary>The version of the joining replica's floor. With another floor, it needs the sources' weaker values, too.</summary>
     public Carstamp OwnFloor { get; init; }
 
-    public bool IsComplete =>
-        Configuration.SourceEpoch == 0 || (Tally.IsEnough && (!IsSweep || _sources.Values.All(source => source.Complete)));
+    public bool IsComplete => Configuration.SourceEpoch == 0 || (Tally.IsEnough && !AwaitsSweptSources);
+
+    /// <summary>A sweep needs all sources, not only a quorum.</summary>
+    private bool AwaitsSweptSources => IsSweep && !_sources.Values.All(source => source.Complete);
 
     /// <summary>The next request for each source. The requests are idempotent.</summary>
     public IEnumerable<(string Source, FetchRequest Request)> Outstanding => IsComplete
@@ -45,14 +47,20 @@ internal sealed class StateTransfer
     /// </summary>
     private bool ReplacesQuorum => Configuration.Members.Except(Configuration.Sources).Count() >= Configuration.Quorum;
 
+    private bool GivesToNewQuorum(FetchResponse response) => ReplacesQuorum && response.Packed is not null;
+
     /// <summary>Adds a response. Returns false for a rejection or a duplicate.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
-        if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !IsAcceptable(response))
+        if (!_sources.TryGetValue(name, out var source) || source.Complete)
+            return false;
+        if (request != RequestFor(source) || !IsAcceptable(response))
             return false;
         var floor = response.Floor?.Version ?? default;
-        var weakFollow = response.IsLast && !source.HasGivenStrong
-            && (IsSweep || (floor != default && floor != OwnFloor) || (ReplacesQuorum && response.Packed is not null));
+        var endsStrongValues = response.IsLast && !source.HasGivenStrong;
+        var hasOtherFloor = floor != default && floor != OwnFloor;
+        var changesFloor = IsSweep || hasOtherFloor;
+        var weakFollow = endsStrongValues && (changesFloor || GivesToNewQuorum(response));
         if (!Tally.Count(name, weakFollow ? response with { IsLast = false } : response))
             return false;
 
@@ -72,8 +80,12 @@ internal sealed class StateTransfer
     /// After a source sends its weaker values, it bases new weaker writes on the new origin. A strong write of the old epoch would not
     /// supersede those, so a sweep requests weaker values only after all sources are sealed.
     /// </summary>
-    private bool IsAsked(Source source) =>
-        !source.Complete && (!IsSweep || !source.HasGivenStrong || _sources.Values.All(other => other.HasGivenStrong));
+    private bool IsAsked(Source source)
+    {
+        if (source.Complete)
+            return false;
+        return !IsSweep || !source.HasGivenStrong || _sources.Values.All(other => other.HasGivenStrong);
+    }
 
     private FetchRequest RequestFor(Source source) => new(
         Configuration.Epoch,

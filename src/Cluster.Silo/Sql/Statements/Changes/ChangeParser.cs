@@ -54,7 +54,8 @@ internal sealed class ChangeParser(StatementReader reader, string with)
         var byName = !reader.Take("BY", "POSITION") && reader.Take("BY", "NAME");
 
         // A query can begin with a parenthesis, too.
-        var names = !byName && reader.Sees("(") && reader.Peek(2).Text is "," or ")" ? reader.Names() : [];
+        var listsColumns = !byName && reader.Sees("(") && reader.Peek(2).Text is "," or ")";
+        var names = listsColumns ? reader.Names() : [];
         var replaced = !overwrites && reader.Take("REPLACE", "WHERE") ? Expression("SELECT", "FROM", "VALUES", "WITH") : null;
         var matching = byName ? ColumnMatching.ByName
             : reader.Sees("VALUES") || reader.Sees("(", "VALUES") ? ColumnMatching.Values
@@ -63,7 +64,9 @@ internal sealed class ChangeParser(StatementReader reader, string with)
 
         // A query can have only one WITH clause of its own.
         var isNested = SqlToken.Read(rows).FirstOrDefault(token => !token.Is("(")).Is("WITH");
-        var query = reader.Query(with.Length == 0 || rows.Length == 0 ? rows : isNested ? $"{with}\nFROM (\n{rows}\n)" : $"{with}\n{rows}");
+        if (with.Length > 0 && rows.Length > 0)
+            rows = isNested ? $"{with}\nFROM (\n{rows}\n)" : $"{with}\n{rows}";
+        var query = reader.Query(rows);
         return new("INSERT", name, overwrites || replaced is not null ? [new(ChangeAction.Delete, replaced)] : [])
         {
             Insert = new(query, new QueryOutput { Names = names, Matching = matching }),
@@ -123,14 +126,17 @@ internal sealed class ChangeParser(StatementReader reader, string with)
 
         if (match != MatchKind.OnlyInSource)
         {
-            return reader.Take("DELETE") ? new(ChangeAction.Delete, null)
-                : !reader.Take("UPDATE") ? throw reader.Expected("UPDATE, DELETE or DO NOTHING")
-                : reader.Take("SET", "*") || reader.Take("BY", "NAME") || !reader.Take("SET") ? new(ChangeAction.Update, null)
-                : Assignments(change);
+            if (reader.Take("DELETE"))
+                return new(ChangeAction.Delete, null);
+            if (!reader.Take("UPDATE"))
+                throw reader.Expected("UPDATE, DELETE or DO NOTHING");
+            var setsAllColumns = reader.Take("SET", "*") || reader.Take("BY", "NAME") || !reader.Take("SET");
+            return setsAllColumns ? new(ChangeAction.Update, null) : Assignments(change);
         }
 
         reader.Expect("INSERT");
-        if (reader.Take("*") || reader.Take("BY", "NAME") || !(reader.Sees("(") || reader.Sees("VALUES")))
+        var takesAllColumns = reader.Take("*") || reader.Take("BY", "NAME");
+        if (takesAllColumns || !(reader.Sees("(") || reader.Sees("VALUES")))
             return new(ChangeAction.Insert, null);
 
         var (columns, values) = (reader.Sees("(") ? reader.Names() : [], new List<string>());
@@ -175,8 +181,8 @@ internal sealed class ChangeParser(StatementReader reader, string with)
         var depth = 0;
         var text = reader.Until(() =>
         {
-            var isInside = reader.Peek(-1).Is("DISTINCT") || reader.Sees("WITH", "TIME", "ZONE")
-                || (reader.Peek(-1).Is(".") && reader.Peek(-1).End == reader.Next.Start && reader.Next.Kind == SqlTokenKind.Word);
+            var isFieldName = reader.Peek(-1).Is(".") && reader.Peek(-1).End == reader.Next.Start && reader.Next.Kind == SqlTokenKind.Word;
+            var isInside = reader.Peek(-1).Is("DISTINCT") || reader.Sees("WITH", "TIME", "ZONE") || isFieldName;
             var word = isInside ? "" : reader.Next.Text.ToUpperInvariant();
             depth += word is "[" or "{" or "CASE" ? 1 : word is "]" or "}" or "END" ? -1 : 0;
             return depth == 0 && (word == "RETURNING" || ends.Contains(word));

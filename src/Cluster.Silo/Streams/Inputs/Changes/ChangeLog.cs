@@ -56,8 +56,12 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     /// Whether the log has lost changes before the position, or gained some. A disk image holds the log up to its slot's confirmed
     /// address, so only the rest can differ.
     /// </summary>
-    public bool HasDiverged(ulong confirmed) =>
-        HasReplayed && (_replayed is null ? start.Last.Time is not null && start.Last.Lsn >= confirmed : _replayed != start.Last);
+    public bool HasDiverged(ulong confirmed)
+    {
+        if (!HasReplayed)
+            return false;
+        return _replayed is null ? start.Last.Time is not null && start.Last.Lsn >= confirmed : _replayed != start.Last;
+    }
 
     /// <summary>Lets the server delete its log before an address.</summary>
     public void Confirm(ulong lsn) => _connection.SetReplicationStatus(new NpgsqlLogSequenceNumber(lsn));

@@ -48,8 +48,9 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
 
     public Task? Arrival => _next;
 
-    public string? Waiting =>
-        _last.Waiting ?? (_given == 0 && time.GetElapsedTime(_asked) > LongSilence ? $"Waiting for the changes of {title}." : null);
+    public string? Waiting => _last.Waiting ?? (IsSilentSinceStart ? $"Waiting for the changes of {title}." : null);
+
+    private bool IsSilentSinceStart => _given == 0 && time.GetElapsedTime(_asked) > LongSilence;
 
     public DeadLetter? Bad => _last.Bad;
 

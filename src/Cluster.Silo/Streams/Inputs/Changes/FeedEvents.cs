@@ -43,7 +43,8 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
             await table.PrepareAsync(connection, cancellationToken);
 
         _form = string.Concat(tables.Select(table => table.Form));
-        Gap ??= At.RejectedBy is { } form && form != _form ? Retyped : null;
+        if (At.RejectedBy is { } form && form != _form)
+            Gap ??= Retyped;
     }
 
     public void Clear(int table) => _events.Add(new(ChangeKind.Clear, default, tables[table].Heading, At.Time));
@@ -77,7 +78,9 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
         foreach (var change in changes)
         {
             var (before, after, isCopy) = (Find(change.Before), Find(change.After), change.Relations is null);
-            if ((before.Error is not null && At.RejectedBy is null) || (after.Exists && !before.Exists && LacksValues(change)))
+            var cannotRetract = before.Error is not null && At.RejectedBy is null;
+            var isNewKey = after.Exists && !before.Exists;
+            if (cannotRetract || (isNewKey && LacksValues(change)))
             {
                 // With an error, an earlier build emitted the row, and this build cannot retract it.
                 Gap = before.Error is not null ? Retyped : "A row with a large value got another key while the snapshot was interrupted.";

@@ -134,7 +134,8 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             var changes = (await log.ReadAsync(cancellationToken)).FindAll(change => change.Lsn < until);
             var isDue = time.GetElapsedTime(goalSet) >= CheckInterval;
             var canConfirm = confirmedAt < nextGoal.AskedAt && log.Reached >= nextGoal.End;
-            if (changes.Count == 0 && !isDue && !isBehind && !canConfirm)
+            var hasProgressToCheck = isDue || isBehind || canConfirm;
+            if (changes.Count == 0 && !hasProgressToCheck)
                 continue;
 
             // Check after the read: the server silently starts later if the slot has advanced, and the table may have been altered.
@@ -154,7 +155,8 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             var batches = await events.ApplyAsync(connection, changes, cancellationToken);
             var reached = Math.Min(log.Reached, until);
             At = Gap is null && reached > At.Lsn ? At with { Lsn = reached, Steps = 0 } : At;
-            isBehind = !At.IsCopied || !log.HasReplayed || At.Lsn < goal.End || Gap is not null;
+            var isStarting = !At.IsCopied || !log.HasReplayed;
+            isBehind = isStarting || At.Lsn < goal.End || Gap is not null;
             confirmedAt = Math.Max(confirmedAt, Array.Find([_slot, nextGoal, goal], seen => seen.End <= At.Lsn)?.AskedAt ?? 0);
             if (isDue && !isBehind)
                 (goal, nextGoal, goalSet) = (nextGoal, _slot, time.GetTimestamp());

@@ -11,8 +11,12 @@ internal readonly record struct FileKey(ulong Inode, long Born)
 {
 #pragma warning disable RS0030 // The creation time is the last resort.
     /// <summary>The key of the file that a path leads to; null when there is none.</summary>
-    public static FileKey? Of(string path) => Key(FileStatus.Of(path))
-        ?? (!OperatingSystem.IsLinux() && File.Exists(path) ? new FileKey(0, File.GetCreationTimeUtc(path).Ticks) : null);
+    public static FileKey? Of(string path)
+    {
+        if (Key(FileStatus.Of(path)) is { } key)
+            return key;
+        return !OperatingSystem.IsLinux() && File.Exists(path) ? new FileKey(0, File.GetCreationTimeUtc(path).Ticks) : null;
+    }
 
     /// <summary>The key of an open file.</summary>
     public static FileKey? Of(SafeFileHandle file) => Key(FileStatus.Of(file))

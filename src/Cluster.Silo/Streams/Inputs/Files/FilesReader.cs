@@ -204,7 +204,8 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         var progress = file.Progress;
         var path = found?.Path ?? progress.Path;
         var state = FileKey.Of(path) == progress.Key ? file.Follow(path) : FileState.Replaced;
-        if (state == FileState.Continues || (state == FileState.Replaced && progress.Key != default && Heirs().Any(Continues)))
+        var mayHaveHeir = state == FileState.Replaced && progress.Key != default;
+        if (state == FileState.Continues || (mayHaveHeir && Heirs().Any(Continues)))
             return;
 
         var isInPlace = FileKey.Of(path) == progress.Key;
@@ -221,7 +222,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
         else if (!file.IsOpen)
         {
-            if (!progress.HasLeft && (progress.HasRest || (File.Exists(path) && RotatedLogs.LogOf(Path.GetFileName(path)) is null)))
+            if (!progress.HasLeft && (progress.HasRest || IsLiveLog(path)))
             {
                 Report($"The file {path} was deleted or replaced after {progress.At:N0} bytes of it had been read. "
                     + "Any lines after these are lost, and later generations may be.");
@@ -234,11 +235,16 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         IEnumerable<string> Heirs() => own.Select(heir => heir.Path).Where(progress.MayHaveBecome).OrderBy(RotatedLogs.IsCompressed)
             .Concat(Enumerable.Repeat(progress, progress.HasLeft ? 0 : 2).SelectMany(_files.SuccessorsOf));
 
-        bool Continues(string heir) =>
-            FileKey.Of(heir) is { } key && (key == progress.Key || !IsTracked(key)) && file.Follow(heir) == FileState.Continues;
+        bool Continues(string heir)
+        {
+            var isAvailable = FileKey.Of(heir) is { } key && (key == progress.Key || !IsTracked(key));
+            return isAvailable && file.Follow(heir) == FileState.Continues;
+        }
 
         void Report(string loss) => _files.Warn($"{loss} If it is a log, keep more generations, in its folder or in one directly below.");
     }
+
+    private static bool IsLiveLog(string path) => File.Exists(path) && RotatedLogs.LogOf(Path.GetFileName(path)) is null;
 
     private bool IsTracked(FileKey key) => _tracked.Exists(file => file.Progress.Key == key);
 

@@ -175,7 +175,7 @@ internal sealed class FoundFiles(
 
             var modified = new DateTime(listed.ModifiedTicks, DateTimeKind.Utc);
             var known = before.GetValueOrDefault(listed.Path);
-            var isKnown = known?.Part is not null && known.Key == key && known.Length == listed.Length && known.Modified == modified;
+            var isKnown = known?.Part is not null && (known.Key, known.Length, known.Modified) == (key, listed.Length, modified);
             var file = new FoundFile(listed.Path, key, listed.Length, modified, isKnown ? known!.Part : null)
             {
                 IsQuiescent = TextFile.IsQuiescent(modified, time),
@@ -282,8 +282,9 @@ internal sealed class FoundFiles(
                 continue;
             }
 
-            var isWhole = end > 0 || isFull || head.Length >= MaxOfRecord || text.Format.IsCompressed
-                || (!head.IsEmpty && text.IsQuiescent(time));
+            var cannotGrow = isFull || head.Length >= MaxOfRecord || text.Format.IsCompressed;
+            var hasEnded = end > 0 || cannotGrow;
+            var isWhole = hasEnded || (!head.IsEmpty && text.IsQuiescent(time));
             var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
             waiting = isWhole || head.IsEmpty ? null : Unfinished(text.Path, number + 1);
             return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MaxOfRecord)])) : null;
@@ -304,7 +305,8 @@ internal sealed class FoundFiles(
             if (file.IsQuiescent && exists)
                 Warn($"{e.Message} It is left out.");
 
-            var mayBeRead = exists && !file.IsQuiescent && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
+            var mayGrow = exists && !file.IsQuiescent;
+            var mayBeRead = mayGrow && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
             return file with { Waiting = mayBeRead ? e.Message : null };
         }
     }

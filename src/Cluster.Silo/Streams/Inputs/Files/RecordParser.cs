@@ -148,7 +148,8 @@ internal sealed partial class RecordParser<T>
 
         // A last row without a line feed may have left a quote open.
         _isBegun = lines[^1] == '\n';
-        while (_isBegun && _format.NeedsBeginning && _head.WrittenCount < HeadBytes && !lines.IsEmpty)
+        var keepsBeginning = _isBegun && _format.NeedsBeginning;
+        while (keepsBeginning && _head.WrittenCount < HeadBytes && !lines.IsEmpty)
         {
             var length = _format.EndOfRecord(lines);
             _head.Write(lines[..length]);

@@ -23,9 +23,13 @@ internal sealed partial class RotatedLogs
         // The directive renamecopy moves the log to a temporary name, and copies it from there.
         var name = Path.GetFileName(log.AsSpan(0, log.Length - (log.EndsWith(".tmp", StringComparison.Ordinal) ? 4 : 0)));
         var copy = Path.GetFileName(path.AsSpan());
-        return copy.Length > name.Length && copy.StartsWith(Path.GetFileNameWithoutExtension(name))
-            && name.SequenceEqual(LogOf(copy.ToString()))
-            && Path.Join(Path.GetDirectoryName(path.AsSpan()), name) is var nearest && (nearest == log || !File.Exists(nearest));
+        var isNamedAfterLog = copy.Length > name.Length && copy.StartsWith(Path.GetFileNameWithoutExtension(name))
+            && name.SequenceEqual(LogOf(copy.ToString()));
+        if (!isNamedAfterLog)
+            return false;
+
+        var nearest = Path.Join(Path.GetDirectoryName(path.AsSpan()), name);
+        return nearest == log || !File.Exists(nearest);
     }
 
     public static bool IsCompressed(string path) =>

@@ -182,7 +182,8 @@ internal sealed class TrackedFile<T>(
                     return FileState.Replaced;
 
                 // Before the first record, the preceding bytes cannot identify the file: there are none, or they are a header.
-                if (read > before.Length && Progress.At < FoundFiles.HeadBytes && !file.Format.IsCompressed && files.PartOf(file) != part)
+                var isNearBeginning = Progress.At < FoundFiles.HeadBytes && !file.Format.IsCompressed;
+                if (read > before.Length && isNearBeginning && files.PartOf(file) != part)
                     return FileState.Replaced;
 
                 Waiting = null;
@@ -232,7 +233,8 @@ internal sealed class TrackedFile<T>(
 
         var parser = _parser ??= CreateParser(file);
         var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
-        if (length == 0 && isEnd && !lines.IsEmpty && files.IsOverdue(file.Key, Progress.At))
+        var hasUnparsedRest = length == 0 && isEnd && !lines.IsEmpty;
+        if (hasUnparsedRest && files.IsOverdue(file.Key, Progress.At))
         {
             // A growing file never counts as complete, so an unclosed quote needs its own timeout.
             (length, error) = parser.Parse(decoded, _records, isFinal: true);

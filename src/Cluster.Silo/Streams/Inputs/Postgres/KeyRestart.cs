@@ -17,7 +17,8 @@ internal readonly record struct KeyRestart(RowPosition Position, bool IsInDoubt 
         var hasNewSequence = before.Sequence != now.Mark.Sequence;
         var isSetBack = hasNewSequence || now.LastKey < at.Key;
         var same = new KeyRestart(at with { Mark = now.Mark with { Writer = before.Writer } });
-        if (at.Key == long.MinValue || (at.Mark is not null && !isSetBack && !hasNewFiles))
+        var isUndisturbed = at.Mark is not null && !isSetBack && !hasNewFiles;
+        if (at.Key == long.MinValue || isUndisturbed)
             return same;
 
         // A row is old if its writer is no younger than the mark's. VACUUM FULL keeps the writers; TRUNCATE leaves no old row.
@@ -33,7 +34,9 @@ internal readonly record struct KeyRestart(RowPosition Position, bool IsInDoubt 
 
         var last = new RowPosition(lastKey, 0, now.Mark with { Writer = writer });
         var isRestarted = hasNewFiles && hasNewSequence;
-        if (writer == before.Writer || (isLastOld && isSameShape && !isRestarted) || (at.Mark is null && !isSetBack))
+        var keepsOldRows = isLastOld && isSameShape && !isRestarted;
+        var isFirstMark = at.Mark is null && !isSetBack;
+        if (writer == before.Writer || keepsOldRows || isFirstMark)
         {
             // No row lies between the two keys, so going back repeats none.
             return new(isSetBack && lastKey < at.Key ? last : at with { Mark = last.Mark });

@@ -86,7 +86,8 @@ internal sealed class PostgresRowReader<T>(
         {
             // Reading a key that the sequence has yet to reach would pass over all rows that it numbers until then.
             var ceiling = greatest > state.LastKey ? state.LastKey : greatest;
-            if (!IsUnread(ceiling) && (greatest ?? _at.Key) is var top && state.LastKey < top)
+            var top = greatest ?? _at.Key;
+            if (!IsUnread(ceiling) && state.LastKey < top)
             {
                 Waiting = $"{table.Quoted} has the key {top}, but its sequence is at {state.LastKey}. Rows with keys up to {_at.Key} are "
                     + $"not read any more. Run SELECT setval('{state.Sequence}', {top}), or drop the default of {key.Name}.";
@@ -166,7 +167,8 @@ internal sealed class PostgresRowReader<T>(
             var (at, mark) = (KeyOfRow(), now with { Writer = rows.GetFieldValue<uint>(rows.FieldCount - 1) });
             var error = maker.TryAdd(rows, events);
             hasRow = await rows.ReadAsync(cancellationToken);
-            var next = new RowPosition(at, hasRow && KeyOfRow() == at ? (at == _at.Key ? _at.Taken : 0) + 1 : 0, mark);
+            var takenBefore = at == _at.Key ? _at.Taken : 0;
+            var next = new RowPosition(at, hasRow && KeyOfRow() == at ? takenBefore + 1 : 0, mark);
             if (error is not null)
             {
                 _pastBad = next;

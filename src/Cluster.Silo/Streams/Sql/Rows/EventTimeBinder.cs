@@ -61,14 +61,11 @@ internal sealed class EventTimeBinder(PlanningSession session, Expressions expre
     private void Check(int unnamed)
     {
         string[] options = ["LATENESS", "IDLE", _function == "session" ? "KEY" : ""];
-        if (!TimeWindows.TakesUnnamed(_function, unnamed)
-            || _arguments.Any(named => named.Key != "" && (!options.Contains(named.Key) || named.Count() > 1))
-            || (!_arguments.Contains("LATENESS") && (_arguments.Contains("IDLE") || _function == "watermark"))
-            || _arguments.SelectMany(values => values).SelectMany(Tree.Nodes)
-                .Any(node => node.Class() is "SUBQUERY" or "WINDOW" || SafeFunctions.IsAggregate(node) || node.IsUnnest()))
-        {
+        var namesWrongOption = _arguments.Any(named => named.Key != "" && (!options.Contains(named.Key) || named.Count() > 1));
+        var lacksLateness = !_arguments.Contains("LATENESS") && (_arguments.Contains("IDLE") || _function == "watermark");
+        var hasWrongArguments = !TimeWindows.TakesUnnamed(_function, unnamed) || namesWrongOption || lacksLateness;
+        if (hasWrongArguments || _arguments.SelectMany(values => values).SelectMany(Tree.Nodes).Any(TimeWindows.NeedsOtherRows))
             throw Refusal.Of($"{_function} does not take these arguments", Usage);
-        }
 
         if (_function != "watermark" && TimeWindows.Columns.FirstOrDefault(name => scope.Find(null, name) is not null) is { } taken)
             throw Refusal.Of($"the rows of {_function} already have a column {taken}", "Rename it with AS.");

@@ -138,9 +138,15 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
         "Join instead. For the first rows of each key, use QUALIFY row_number() OVER (PARTITION BY ... ORDER BY ...) <= 3.");
 
     /// <summary>Recognizes a column plus or minus an interval of fixed length.</summary>
-    private async Task<(string Column, long Shift)?> ShiftedAsync(JsonNode value) => ColumnOf(value) is { } plain ? (plain, 0)
-        : value.Text("function_name") is ("+" or "-") and var sign && value["children"] is JsonArray and [var time, { } span]
-            && ColumnOf(time) is { } column && !span.Nodes().Any(node => node.Class() is "COLUMN_REF" or "SUBQUERY")
-            && await TimeWindows.LengthAsync(span, session) is { } length ? (column, sign == "+" ? length : -length)
-        : null;
+    private async Task<(string Column, long Shift)?> ShiftedAsync(JsonNode value)
+    {
+        if (ColumnOf(value) is { } plain)
+            return (plain, 0);
+        var sign = value.Text("function_name");
+        if (sign is not ("+" or "-") || value["children"] is not (JsonArray and [var time, { } span]))
+            return null;
+        if (ColumnOf(time) is not { } column || span.Nodes().Any(node => node.Class() is "COLUMN_REF" or "SUBQUERY"))
+            return null;
+        return await TimeWindows.LengthAsync(span, session) is { } length ? (column, sign == "+" ? length : -length) : null;
+    }
 }

@@ -82,7 +82,9 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
         var conditions = await ConditionsAsync(Expressions.Split(join["condition"]).Select(new Scope(left.Rows, columns).Resolve)
             .Concat(pairs.Select(
                 pair => Tree.Compare("COMPARE_EQUAL", Scope.Reference(pair.Left.Column), Scope.Reference(pair.Right.Column)))));
-        Relation rows = kind == "RIGHT" || (kind == "INNER" && !isAsOf && left.Rows.IsConstant && !right.Rows.IsConstant)
+        var isSymmetric = kind == "INNER" && !isAsOf;
+        var beginsWithConstant = isSymmetric && left.Rows.IsConstant && !right.Rows.IsConstant;
+        Relation rows = kind == "RIGHT" || beginsWithConstant
             ? new JoinRelation(kind == "RIGHT" ? "LEFT" : kind, isAsOf, right.Rows, left.Rows, conditions)
             : new JoinRelation(kind, isAsOf, left.Rows, right.Rows, conditions);
         if (kind is "SEMI" or "ANTI")

@@ -34,7 +34,9 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
     public override Dictionary<string, long> Lags => field ??= IsRowWise ? Left.Lags
         : LagsOf(Left, Right, Right.Lags).Concat(IsInner ? LagsOf(Right, Left, Left.Lags) : []).ToDictionary();
 
-    public override bool IsAppendOnly => Left.IsAppendOnly && (IsRowWise || (IsInner && Right.IsAppendOnly));
+    public override bool IsAppendOnly => Left.IsAppendOnly && NeverRetractsMatches;
+
+    private bool NeverRetractsMatches => IsRowWise || (IsInner && Right.IsAppendOnly);
 
     public override bool IsConstant => Left.IsConstant && Right.IsConstant;
 

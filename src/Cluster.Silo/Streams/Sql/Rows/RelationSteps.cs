@@ -111,7 +111,8 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
             return left.ConvertAll(step => step.Select(used, $"{kind} ({Candidates(join, right[0].Sql, columns)}) r ON {on}", tag));
 
         var pairs = join.Compared(condition => condition.IsEquality).ToList();
-        if (pairs.Count == 0 && !join.Left.HasAtMostOneRow && !join.Right.HasAtMostOneRow && !join.Left.IsConstant && times.Contains(null))
+        var lacksKeys = pairs.Count == 0 && times.Contains(null);
+        if (lacksKeys && !HasSmallSide(join))
         {
             throw Refusal.Of(
                 "a join has no equality between its sides, so each change would meet all rows",
@@ -133,6 +134,8 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
             steps, [.. keys.Zip(types, (key, type) => StepWriter.KeyOf($"({key})::{type}", type)).OfType<string>()], time,
             side.UsedBy([.. used, on]), ExpiryOf(join, side, time, mayExpire && (join.IsAppendOnly || join.Lags.Count == 0)));
     }
+
+    private static bool HasSmallSide(JoinRelation join) => join.Left.HasAtMostOneRow || join.Right.HasAtMostOneRow || join.Left.IsConstant;
 
     private async Task<OpenStep> OpenAsync(Aggregation groups, string[] used)
     {
@@ -188,11 +191,13 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
     private RowExpiry ExpiryOf(Relation output, Relation input, string? time, bool mayExpire, bool keepsRows = true)
     {
         var hasEvents = input.IsAppendOnly && !input.IsConstant;
+        var keepApplies = hasKeep && hasEvents && mayExpire;
         var expiry = time is not null ? RowExpiry.Watermark
-            : !(hasKeep && hasEvents && mayExpire) ? RowExpiry.Never
+            : !keepApplies ? RowExpiry.Never
             : output.IsAppendOnly || output.Lags.Count > 0 ? RowExpiry.Forget
             : RowExpiry.Retract;
-        KeepsEvents |= expiry == RowExpiry.Never && keepsRows && (hasEvents || input.Lags.Count > 0);
+        if (expiry == RowExpiry.Never && keepsRows)
+            KeepsEvents |= hasEvents || input.Lags.Count > 0;
         return expiry;
     }
 }

@@ -68,8 +68,8 @@ internal sealed record Scope(Relation Rows, IReadOnlyList<ScopeColumn> Columns)
             : throw Refusal.Of($"{string.Join('.', names)} is not a column here", "Name single columns, and move subqueries to FROM.");
 
         // These functions name a field after its column.
-        return resolved.Named(
-            function == "struct_pack" || (function == "struct_insert" && expression.GetElementIndex() > 0) ? names[^1] : "");
+        var namesField = function == "struct_pack" || (function == "struct_insert" && expression.GetElementIndex() > 0);
+        return resolved.Named(namesField ? names[^1] : "");
 
         static JsonObject WithFields(ScopeColumn column, string[] fields)
         {

@@ -16,9 +16,15 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
     private List<JsonObject> _values = [];
 
     /// <summary>Whether a query has a row for each row that passes its WHERE.</summary>
-    public static bool OnlyFilters(JsonObject select) => select.Type() == "SELECT_NODE"
-        && (select["having"] ?? select["qualify"] ?? select.Modifier("LIMIT_MODIFIER")) is null && !select.Items("group_expressions").Any()
-        && !select["select_list"].Nodes().Any(node => SafeFunctions.IsAggregate(node) || node.IsUnnest());
+    public static bool OnlyFilters(JsonObject select)
+    {
+        if (select.Type() != "SELECT_NODE")
+            return false;
+        var dropsRows = select["having"] is not null || select["qualify"] is not null || select.Modifier("LIMIT_MODIFIER") is not null;
+        if (dropsRows || select.Items("group_expressions").Any())
+            return false;
+        return !select["select_list"].Nodes().Any(node => SafeFunctions.IsAggregate(node) || node.IsUnnest());
+    }
 
     /// <param name="columns">The query's columns, as DuckDB describes them.</param>
     /// <param name="where">Applies WHERE, which may use the aliases of the select list. Null for a union.</param>
@@ -31,7 +37,8 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
         _rows = where is null ? _rows : await where();
         var (distinct, limit) = (query.Modifier("DISTINCT_MODIFIER"), query.Modifier("LIMIT_MODIFIER"));
         var on = distinct?.Items("distinct_on_targets").SelectMany(ResolveOutput).ToList() ?? [];
-        var orders = (on.Count > 0 || limit is not null ? query.Modifier("ORDER_MODIFIER")?.Items("orders") ?? throw Unordered() : [])
+        var needsOrder = on.Count > 0 || limit is not null;
+        var orders = (needsOrder ? query.Modifier("ORDER_MODIFIER")?.Items("orders") ?? throw Unordered() : [])
             .SelectMany(order => ResolveOutput(order["expression"]!.AsObject()), (order, value) => (Value: value, Way: WayOf(order)))
             .ToList();
         _values = [.. items, .. on, .. orders.Select(order => order.Value), scope.Resolve(query["qualify"] ?? Tree.Null())];
@@ -96,7 +103,8 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
                 .Select(group => group.IntegerValue() is { } at ? items[(int)at - 1] : scope.Resolve(group))];
         var nodes = _values.Append(having).SelectMany(Tree.NodesOutsideSubqueries);
         var calls = nodes.Where(SafeFunctions.IsAggregate).DistinctBy(Expressions.KeyOf);
-        if (groups.Count == 0 && having is null && !calls.Any() && query["group_sets"] is not JsonArray { Count: > 0 })
+        var hasGrouping = groups.Count > 0 || having is not null || query["group_sets"] is JsonArray { Count: > 0 };
+        if (!hasGrouping && !calls.Any())
             return;
 
         var (input, keys) = await expressions.ProjectAsync(_rows, groups);

@@ -63,9 +63,9 @@ internal static class CsvEvents
             var text = row.Field(index).Text.Trim().ToString();
             var isPlain = FieldType.IsNumber(text)
                 && (!text.Contains('.', StringComparison.Ordinal) || text.AsSpan().ContainsAny('e', 'E'));
-            return isPlain || text.Count(char.IsAsciiDigit) > DecimalDigits || (isInferred && text is ['0', >= '0' and <= '9', ..])
-                ? text
-                : Invariant(row);
+            var hasLeadingZero = isInferred && text is ['0', >= '0' and <= '9', ..];
+            var staysAsWritten = isPlain || text.Count(char.IsAsciiDigit) > DecimalDigits || hasLeadingZero;
+            return staysAsWritten ? text : Invariant(row);
         }
 
         string? Invariant(CsvRow row)

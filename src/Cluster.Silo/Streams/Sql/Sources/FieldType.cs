@@ -112,7 +112,7 @@ internal sealed partial class FieldType
     {
         FieldKind.Text => text,
         FieldKind.Boolean => bool.TryParse(text, out var truth) ? (truth ? "true" : "false") : null,
-        FieldKind.Exact => Unscaled(text, Scale) is { } number && number >= _least && number <= _greatest ? WithPoint(number) : null,
+        FieldKind.Exact => Unscaled(text, Scale) is { } number && IsInRange(number) ? WithPoint(number) : null,
         FieldKind.Floating => MissingValues.IsNotFinite(text) || IsFloating(text) ? text : null,
         FieldKind.Date => DateText.Parse(text, null)?.ToDateTime() is { TimeOfDay.Ticks: 0 } day ? Format(day, "yyyy-MM-dd") : null,
         FieldKind.Timestamp => Format(DateText.Parse(text, null)?.ToDateTime(), "yyyy-MM-dd HH:mm:ss.ffffff"),
@@ -122,6 +122,8 @@ internal sealed partial class FieldType
         FieldKind.Uuid => Guid.TryParse(text, out var id) ? $"{id}" : null,
         _ => null,
     };
+
+    private bool IsInRange(BigInteger number) => number >= _least && number <= _greatest;
 
     public string Misfit(string value) =>
         $"The column {Path} is {Text}, and cannot hold {(value.Length > MaxShownLength ? "the value" : value)}. "

@@ -40,17 +40,36 @@ internal static class PlainJson
         return at;
     }
 
-    private static bool IsDate(ReadOnlySpan<byte> text) => text is [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _]
-        && Pair(text, 0) is >= 10 and var century && Pair(text, 2) is >= 0 and var year && Pair(text, 5) is >= 1 and <= 12 and var month
-        && Pair(text, 8) is >= 1 and var day && (day <= 28 || day <= DateTime.DaysInMonth((century * 100) + year, month));
+    private static bool IsDate(ReadOnlySpan<byte> text)
+    {
+        if (text is not [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _])
+            return false;
+        var (century, year, month, day) = (Pair(text, 0), Pair(text, 2), Pair(text, 5), Pair(text, 8));
+        var isMonth = century >= 10 && year >= 0 && month is >= 1 and <= 12;
+        if (!isMonth || day < 1)
+            return false;
+        return day <= 28 || day <= DateTime.DaysInMonth((century * 100) + year, month);
+    }
 
-    private static bool IsTime(ReadOnlySpan<byte> text) => text is [_, _, (byte)':', _, _, (byte)':', _, _, .. var rest]
-        && Pair(text, 0) is >= 0 and < 24 && Pair(text, 3) is >= 0 and < 60 && Pair(text, 6) is >= 0 and < 60
-        && (rest.IsEmpty || (rest is [(byte)'.', _, ..] and { Length: <= 8 } && !rest[1..].ContainsAnyExceptInRange((byte)'0', (byte)'9')));
+    private static bool IsTime(ReadOnlySpan<byte> text)
+    {
+        if (text is not [_, _, (byte)':', _, _, (byte)':', _, _, .. var rest])
+            return false;
+        var isOnClock = Pair(text, 0) is >= 0 and < 24 && Pair(text, 3) is >= 0 and < 60 && Pair(text, 6) is >= 0 and < 60;
+        return isOnClock && (rest.IsEmpty || IsFraction(rest));
+    }
+
+    private static bool IsFraction(ReadOnlySpan<byte> text) =>
+        text is [(byte)'.', _, ..] and { Length: <= 8 } && !text[1..].ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
     /// <summary>DuckDB would drop any other offset from a TIMESTAMP.</summary>
-    private static bool IsTimestamp(ReadOnlySpan<byte> text) => text.Length >= 19 && IsDate(text[..10])
-        && text[10] is (byte)'T' or (byte)' ' && IsTime(text[11..^(text[^1] == 'Z' ? 1 : text.EndsWith("+00:00"u8) ? 6 : 0)]);
+    private static bool IsTimestamp(ReadOnlySpan<byte> text)
+    {
+        if (text.Length < 19 || !IsDate(text[..10]) || text[10] is not ((byte)'T' or (byte)' '))
+            return false;
+        var offsetLength = text[^1] == 'Z' ? 1 : text.EndsWith("+00:00"u8) ? 6 : 0;
+        return IsTime(text[11..^offsetLength]);
+    }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Pair(ReadOnlySpan<byte> text, int at) =>

@@ -27,11 +27,8 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
             throw TableCatalog.Exists(entry);
 
         var sinks = new[] { create.Sink, create.DeadLetters }.OfType<SqlSink>().ToList();
-        if (sinks is [var first, var second] && (first.Kind == second.Kind || (first.IsTable && second.IsTable))
-            && IsSame(first.Name, second.Name))
-        {
+        if (sinks is [var first, var second] && IsSameSink(first, second))
             throw new SqlFailedException($"The results and the dead letters both go to {first.Name}. Give each its own sink.");
-        }
 
         var written = sinks.Concat(create.Copies).Where(sink => sink.IsTable).Select(sink => sink.Name).ToList();
         if (ClearNames.Repeated(written) is { } twice)
@@ -48,5 +45,11 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
         }
 
         static bool IsSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static bool IsSameSink(SqlSink first, SqlSink second)
+    {
+        var isSameKind = first.Kind == second.Kind || (first.IsTable && second.IsTable);
+        return isSameKind && IsSame(first.Name, second.Name);
     }
 }

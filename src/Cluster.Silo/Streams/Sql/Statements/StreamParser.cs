@@ -66,11 +66,15 @@ internal static class StreamParser
     public static string FullPath(StatementReader reader, string folder)
     {
         var path = reader.Text();
-        return StorePaths.IsStorePath(path) ? path
-            : StorePaths.IsStorePath(folder) && !Path.IsPathRooted(path) ? $"{folder.TrimEnd('/')}/{path}"
-            : path.Length > 0 && !path.Contains("://", StringComparison.Ordinal) && !path.Contains('\0', StringComparison.Ordinal)
-                && Path.Combine(folder, path) is var full && Path.IsPathFullyQualified(full) ? Path.GetFullPath(full)
-            : throw reader.Error("Give an absolute path that all silos share, or a path in a store.");
+        if (StorePaths.IsStorePath(path))
+            return path;
+        if (StorePaths.IsStorePath(folder) && !Path.IsPathRooted(path))
+            return $"{folder.TrimEnd('/')}/{path}";
+
+        var isLocal = path.Length > 0 && !path.Contains("://", StringComparison.Ordinal) && !path.Contains('\0', StringComparison.Ordinal);
+        if (isLocal && Path.Combine(folder, path) is var full && Path.IsPathFullyQualified(full))
+            return Path.GetFullPath(full);
+        throw reader.Error("Give an absolute path that all silos share, or a path in a store.");
     }
 
     /// <summary>Reads the name of a connection string, and the comma after it. The error does not quote what may be a password.</summary>
@@ -221,10 +225,12 @@ internal static class StreamParser
     {
         string[] keys = reader.Take("KEY") ? [.. reader.Names()] : [];
         var change = reader.Take("CHANGES", "AS") ? reader.Name() : null;
-        return (sink.Kind, keys.Length, change)
-            is (_, 0, _) or (SqlSinkKind.Kafka, 1, _) or (SqlSinkKind.Postgres or SqlSinkKind.Table, _, null)
-            ? sink with { Kind = sink.IsTable && keys.Length > 0 ? SqlSinkKind.KeyedTable : sink.Kind, Keys = keys, ChangeColumn = change }
-            : throw reader.Error("KEY names one column for Kafka, or identifies the rows of a table or of PostgreSQL without CHANGES AS.");
+        var isSupported = (sink.Kind, keys.Length, change)
+            is (_, 0, _) or (SqlSinkKind.Kafka, 1, _) or (SqlSinkKind.Postgres or SqlSinkKind.Table, _, null);
+        if (!isSupported)
+            throw reader.Error("KEY names one column for Kafka, or identifies the rows of a table or of PostgreSQL without CHANGES AS.");
+        var kind = sink.IsTable && keys.Length > 0 ? SqlSinkKind.KeyedTable : sink.Kind;
+        return sink with { Kind = kind, Keys = keys, ChangeColumn = change };
     }
 
     private static TimeSpan Duration(StatementReader reader) =>

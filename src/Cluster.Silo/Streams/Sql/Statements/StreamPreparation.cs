@@ -68,11 +68,13 @@ internal sealed class StreamPreparation(
             var alike = sources.FindAll(other => (other.Source.Kind, other.Source.Server) == (given.Kind, given.Server)
                 && SqlText.IsSameName(other.Source.Name, found.Source.Name));
             var same = alike.Find(other => JsonSerializer.Serialize(other.Source) == JsonSerializer.Serialize(found.Source));
-            sources.Add(same ?? (alike.Count == 0 || given.Kind is not (SqlSourceKind.Pushed or SqlSourceKind.Postgres) ? found
-                : throw new SqlFailedException($"The query reads {given.Name} with different columns. Read it once, in WITH"
-                    + (given.Kind == SqlSourceKind.Pushed
-                        ? ", or name each input, as in follow_pushed('orders', columns = {...})."
-                        : "."))));
+            if (same is null && alike.Count > 0 && given.Kind is SqlSourceKind.Pushed or SqlSourceKind.Postgres)
+            {
+                throw new SqlFailedException($"The query reads {given.Name} with different columns. Read it once, in WITH"
+                    + (given.Kind == SqlSourceKind.Pushed ? ", or name each input, as in follow_pushed('orders', columns = {...})." : "."));
+            }
+
+            sources.Add(same ?? found);
         }
 
         return sources;

@@ -38,7 +38,9 @@ internal sealed class BatchSequencer(
     public int Waiting => _waiting.Count;
 
     /// <summary>Whether no work is pending for callers or participants.</summary>
-    public bool IsIdle => _waiting.Count == 0 && _runs.Count == 0 && _finishing.Count == 0 && _borrowing.IsSettled;
+    public bool IsIdle => !HasBatchWork && _borrowing.IsSettled;
+
+    private bool HasBatchWork => _waiting.Count > 0 || _runs.Count > 0 || _finishing.Count > 0;
 
     /// <summary>While it is false, the sequencer borrows nothing and returns what it has.</summary>
     public bool MayBorrow
@@ -165,7 +167,8 @@ internal sealed class BatchSequencer(
     {
         Follow(now);
         StartReturn(now);
-        if (_waiting.Count > 0 && (_waiting.Count >= _expected || now >= GathersUntil) && _runs.TrueForAll(run => run.IsAside))
+        var isGathered = _waiting.Count > 0 && (_waiting.Count >= _expected || now >= GathersUntil);
+        if (isGathered && _runs.TrueForAll(run => run.IsAside))
             StartNext(now);
         foreach (var run in _runs.Where(run => run.Coordinator is null && now >= run.RetryAt).ToArray())
             Try(run, now);
