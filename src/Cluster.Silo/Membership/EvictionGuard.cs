@@ -58,7 +58,7 @@ internal sealed partial class EvictionGuard(
     private bool MayBeSlow(PeerView view, Peer suspect)
     {
         var isNeeded = quorum.Problem is not null || !view.HasMajority;
-        return suspect is { Reach: Reach.Silent, LateSince: { } since }
+        return suspect is { Ping: PingResult.Silent, LateSince: { } since }
             && time.GetElapsedTime(since) < own.Value.SilenceTimeout * (isNeeded ? NeededSiloFactor : 1);
     }
 
@@ -87,7 +87,7 @@ internal sealed partial class EvictionGuard(
 
     private void Report(PeerView view)
     {
-        var missing = view.Peers.Where(peer => peer.IsActive && peer.Reach != Reach.Answers && !view.HasEnded(peer));
+        var missing = view.Peers.Where(peer => peer.IsActive && peer.Ping != PingResult.Answers && !view.HasEnded(peer));
         var names = view.IsMinority ? string.Join(", ", missing.Select(peer => peer.Name).Order(StringComparer.Ordinal)) : null;
         if (Interlocked.Exchange(ref _logged, names) != names && names is not null)
             LogMinority(logger, names);

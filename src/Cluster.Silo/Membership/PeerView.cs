@@ -3,7 +3,7 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Membership;
 
 /// <summary>The result of this silo's latest ping of a peer.</summary>
-internal enum Reach
+internal enum PingResult
 {
     /// <summary>The first ping is in flight.</summary>
     Unknown,
@@ -23,7 +23,7 @@ internal enum Reach
 /// <summary>Another silo that is active or joining. Times are timestamps of the <see cref="TimeProvider"/>.</summary>
 internal sealed record Peer(string Name, SiloAddress Address, bool IsActive)
 {
-    public Reach Reach { get; init; }
+    public PingResult Ping { get; init; }
 
     /// <summary>When it last answered.</summary>
     public long LastSeenAt { get; init; }
@@ -33,7 +33,7 @@ internal sealed record Peer(string Name, SiloAddress Address, bool IsActive)
 
     /// <summary>A silo becomes active only after it has reached all others, so the pings that it missed before no longer count.</summary>
     public Peer Activate() =>
-        IsActive ? this : this with { IsActive = true, Reach = Reach == Reach.Answers ? Reach : Reach.Unknown, LateSince = null };
+        IsActive ? this : this with { IsActive = true, Ping = Ping == PingResult.Answers ? Ping : PingResult.Unknown, LateSince = null };
 }
 
 /// <summary>A snapshot of a silo's peers and their reachability.</summary>
@@ -43,24 +43,25 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
 
     /// <summary>The names of the active silos that are unreachable over the network.</summary>
     public HashSet<string> Unreachable { get; } = [.. peers
-        .Where(peer => peer is { IsActive: true, Reach: Reach.Unreachable } && !IsReplaced(peer, localName, peers))
+        .Where(peer => peer is { IsActive: true, Ping: PingResult.Unreachable } && !IsReplaced(peer, localName, peers))
         .Select(peer => peer.Name)];
 
     /// <summary>Whether a network partition separates this silo from a majority. Peers that are merely slow do not count.</summary>
     public bool IsCutOff => Unreachable.Count > 0 && Unreachable.Count * 2 >= 1 + peers.Count(peer => peer.IsActive);
 
     /// <summary>Whether every active peer has answered its last ping.</summary>
-    public bool AllPeersRespond => peers.All(peer => peer is { IsActive: false } or { Reach: Reach.Answers, LateSince: null });
+    public bool AllPeersRespond => peers.All(peer => peer is { IsActive: false } or { Ping: PingResult.Answers, LateSince: null });
 
     /// <summary>Whether more silos may be alive without answering than there are on this side.</summary>
-    public bool IsMinority => IsOutnumbered(peer => peer.Reach is Reach.Answers or Reach.Unknown);
+    public bool IsMinority => IsOutnumbered(peer => peer.Ping is PingResult.Answers or PingResult.Unknown);
 
     /// <summary>Whether this silo and the peers that answer are more than half of the active silos.</summary>
     public bool HasMajority =>
-        (1 + peers.Count(peer => peer is { IsActive: true, Reach: Reach.Answers })) * 2 > 1 + peers.Count(peer => peer.IsActive);
+        (1 + peers.Count(peer => peer is { IsActive: true, Ping: PingResult.Answers })) * 2 > 1 + peers.Count(peer => peer.IsActive);
 
     /// <summary>Whether a peer has certainly exited: its port is closed, or a newer silo has its name.</summary>
-    public bool HasEnded(Peer peer) => peer.Reach == Reach.Refuses || (peer.Reach != Reach.Answers && IsReplaced(peer, localName, peers));
+    public bool HasEnded(Peer peer) =>
+        peer.Ping == PingResult.Refuses || (peer.Ping != PingResult.Answers && IsReplaced(peer, localName, peers));
 
     /// <summary>
     /// Whether the silos that have responded since a peer stopped responding are at least as many as the rest. Earlier responses do not
@@ -68,11 +69,11 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     /// picks the winner.
     /// </summary>
     public bool Outnumbers(Peer suspect) =>
-        suspect.Reach is Reach.Silent or Reach.Unreachable
-        && !IsOutnumbered(peer => peer.Reach == Reach.Answers && peer.LastSeenAt > suspect.LateSince);
+        suspect.Ping is PingResult.Silent or PingResult.Unreachable
+        && !IsOutnumbered(peer => peer.Ping == PingResult.Answers && peer.LastSeenAt > suspect.LateSince);
 
     private static bool IsReplaced(Peer peer, string localName, IReadOnlyList<Peer> peers) => peer.Name == localName || peers.Any(
-        other => other.Name == peer.Name && other.Reach == Reach.Answers && other.Address.Generation > peer.Address.Generation);
+        other => other.Name == peer.Name && other.Ping == PingResult.Answers && other.Address.Generation > peer.Address.Generation);
 
     private bool IsOutnumbered(Func<Peer, bool> isOnThisSide) =>
         peers.Count(peer => peer.IsActive && !isOnThisSide(peer) && !HasEnded(peer)) > 1 + peers.Count(isOnThisSide);

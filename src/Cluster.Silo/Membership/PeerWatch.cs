@@ -177,10 +177,10 @@ internal sealed partial class PeerWatch(
 
             NoteLate(silo, warns);
             var found = await (early ?? ConnectAsync(silo.Endpoint, stopping));
-            refusals = found == Reach.Refuses ? refusals + 1 : 0;
+            refusals = found == PingResult.Refuses ? refusals + 1 : 0;
             if (refusals == 2 && await HangsAsync(answer, stopping))
-                found = Reach.Unreachable;
-            Update(silo, peer => IsProven(peer, found) ? peer with { Reach = found } : peer);
+                found = PingResult.Unreachable;
+            Update(silo, peer => IsProven(peer, found) ? peer with { Ping = found } : peer);
             await next.WaitAsync(stopping);
         }
 
@@ -221,16 +221,16 @@ internal sealed partial class PeerWatch(
     }
 
     /// <summary>A response that arrived in the meantime overrides the connection probe.</summary>
-    private bool IsProven(Peer peer, Reach found) => peer.LateSince is { } since && (found, peer.Reach) switch
+    private bool IsProven(Peer peer, PingResult found) => peer.LateSince is { } since && (found, peer.Ping) switch
     {
         // A process may be slow for a moment.
-        (Reach.Silent, Reach.Answers) => time.GetElapsedTime(since) >= ConnectWithin,
+        (PingResult.Silent, PingResult.Answers) => time.GetElapsedTime(since) >= ConnectWithin,
 
         // The partition has healed, but Orleans has not reconnected yet, so a write forwarded now might be lost.
-        (Reach.Silent, Reach.Unreachable) => false,
+        (PingResult.Silent, PingResult.Unreachable) => false,
 
         // The connections that would distinguish a firewall from an exited process have been aborted.
-        (Reach.Refuses, Reach.Unreachable) => false,
+        (PingResult.Refuses, PingResult.Unreachable) => false,
         _ => true,
     };
 
@@ -253,12 +253,12 @@ internal sealed partial class PeerWatch(
             return false;
         }
 
-        Update(silo, peer => peer with { Reach = Reach.Answers, LastSeenAt = time.GetTimestamp(), LateSince = null });
+        Update(silo, peer => peer with { Ping = PingResult.Answers, LastSeenAt = time.GetTimestamp(), LateSince = null });
         return true;
     }
 
     /// <summary>The kernels complete the TCP handshake, even if the two processes are busy or paused.</summary>
-    private async Task<Reach> ConnectAsync(IPEndPoint port, CancellationToken stopping)
+    private async Task<PingResult> ConnectAsync(IPEndPoint port, CancellationToken stopping)
     {
         try
         {
@@ -271,22 +271,22 @@ internal sealed partial class PeerWatch(
             if (!connecting.IsCompleted && !socket.Poll(0, SelectMode.SelectWrite) && !connecting.IsCompleted)
             {
                 connecting.Ignore();
-                return Reach.Unreachable;
+                return PingResult.Unreachable;
             }
 
             await connecting;
-            return Reach.Silent;
+            return PingResult.Silent;
         }
         catch (SocketException failure)
         {
             return failure.SocketErrorCode switch
             {
-                SocketError.ConnectionRefused => Reach.Refuses,
+                SocketError.ConnectionRefused => PingResult.Refuses,
                 SocketError.HostUnreachable or SocketError.NetworkUnreachable or SocketError.HostDown or SocketError.NetworkDown
-                    or SocketError.TimedOut => Reach.Unreachable,
+                    or SocketError.TimedOut => PingResult.Unreachable,
 
                 // This process is out of sockets, for example. That says nothing about the network.
-                _ => Reach.Silent,
+                _ => PingResult.Silent,
             };
         }
     }
@@ -302,14 +302,14 @@ internal sealed partial class PeerWatch(
             Publish();
         }
 
-        if (now.Reach == Reach.Unreachable && before.Reach != Reach.Unreachable)
+        if (now.Ping == PingResult.Unreachable && before.Ping != PingResult.Unreachable)
         {
             LogUnreachable(logger, now.Name, silo.Endpoint);
             var address = silo.Endpoint.Address;
             connections.Abort(silo.Endpoint, isWholeMachine: !address.Equals(local.SiloAddress.Endpoint.Address)
-                && _view.Peers.All(peer => peer.Reach == Reach.Unreachable || !peer.Address.Endpoint.Address.Equals(address)));
+                && _view.Peers.All(peer => peer.Ping == PingResult.Unreachable || !peer.Address.Endpoint.Address.Equals(address)));
         }
-        else if (now.Reach == Reach.Answers && before.Reach == Reach.Unreachable)
+        else if (now.Ping == PingResult.Answers && before.Ping == PingResult.Unreachable)
         {
             LogReachable(logger, now.Name, silo.Endpoint);
         }

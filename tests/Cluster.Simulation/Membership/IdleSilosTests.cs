@@ -123,7 +123,11 @@ public sealed class IdleSilosTests
         "local",
         [
             .. silos.Where(silo => !silo.Equals(local))
-                .Select(silo => new Peer("peer", silo, IsActive: true) { Reach = Reach.Answers, LateSince = silo.Equals(late) ? 1 : null }),
+                .Select(silo => new Peer("peer", silo, IsActive: true)
+                {
+                    Ping = PingResult.Answers,
+                    LateSince = silo.Equals(late) ? 1 : null,
+                }),
         ]);
 
     private BackgroundClock QuietClock(int silos)

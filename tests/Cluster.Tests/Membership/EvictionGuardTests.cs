@@ -18,7 +18,7 @@ public sealed class EvictionGuardTests
         var other = await cluster.StartSiloAsync("silo-2", silo => silo.Services.AddSingleton<IFatalErrorHandler, Ignored>());
         var address = other.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
         var (membership, peers) = (voter.GetRequiredService<IClusterMembershipService>(), voter.GetRequiredService<PeerWatch>());
-        await Eventually.TrueAsync(() => peers.View.Peers is [{ IsActive: true, Reach: Reach.Answers }], "silo-2 answers");
+        await Eventually.TrueAsync(() => peers.View.Peers is [{ IsActive: true, Ping: PingResult.Answers }], "silo-2 answers");
         var vote = new MembershipEntry { SiloAddress = address, Status = SiloStatus.Active };
 
         Assert.DoesNotContain(log.Lines, line => line.Contains("manager that Cluster does not know", StringComparison.Ordinal));

@@ -67,7 +67,13 @@ public sealed class PeerViewTests
     private static Peer Of(char kind, int number) =>
         new($"peer-{number}", SiloAddress.New(new IPEndPoint(IPAddress.Loopback, 1 + number), 1 + number), IsActive: kind != 'J')
         {
-            Reach = kind switch { 'S' => Reach.Silent, 'U' => Reach.Unreachable, 'R' => Reach.Refuses, _ => Reach.Answers },
+            Ping = kind switch
+            {
+                'S' => PingResult.Silent,
+                'U' => PingResult.Unreachable,
+                'R' => PingResult.Refuses,
+                _ => PingResult.Answers,
+            },
             LastSeenAt = kind is 'A' or 'J' ? 3 : 1,
             LateSince = kind is 'S' or 'U' or 'R' ? 2 : null,
         };

@@ -15,7 +15,7 @@ internal sealed class QuorumHealthCheck(
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var active = peers.View.Peers.Where(peer => peer.IsActive).ToList();
-        HashSet<string> answering = [local.Name, .. active.Where(peer => peer.Reach == Reach.Answers).Select(peer => peer.Name)];
+        HashSet<string> answering = [local.Name, .. active.Where(peer => peer.Ping == PingResult.Answers).Select(peer => peer.Name)];
         var shards = configurations.Latest?.Shards ?? [];
         var lost = shards.Where(shard => shard.Members.Count(member => answering.Contains(member.Name)) < shard.Quorum).ToList();
         var missing = string.Join(", ", lost.SelectMany(shard => shard.Members).Select(member => member.Name)
@@ -32,11 +32,11 @@ internal sealed class QuorumHealthCheck(
             : HealthCheckResult.Healthy("All active silos answer."));
     }
 
-    private static string Describe(Peer? peer) => peer?.Reach switch
+    private static string Describe(Peer? peer) => peer?.Ping switch
     {
         null => "is not active",
-        Reach.Unreachable => $"cannot be reached at {peer.Address.Endpoint}",
-        Reach.Refuses => $"refuses connections at {peer.Address.Endpoint}",
+        PingResult.Unreachable => $"cannot be reached at {peer.Address.Endpoint}",
+        PingResult.Refuses => $"refuses connections at {peer.Address.Endpoint}",
         _ => "does not answer",
     };
 }
