@@ -107,7 +107,7 @@ internal sealed partial class LearningServices(
         }
     }
 
-    /// <summary>Returns the error message for the user. Also logs unexpected exceptions.</summary>
+    /// <summary>Returns the error message for the user. Logs every exception that a bug may have caused.</summary>
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.
@@ -115,8 +115,16 @@ internal sealed partial class LearningServices(
             return failure.Message;
         if (failure is InputException or StoreException)
             return $"{failure.Message} (on silo {silo.Name})";
-        if (failure is TableException or InvalidCellException or InvalidOperationException or ArgumentException or ArithmeticException)
+        if (failure is TableException or InvalidCellException)
             return failure.Message;
+
+        // Trainers reject settings and data with these types, but a bug throws them too.
+        if (failure is InvalidOperationException or ArgumentException or ArithmeticException)
+        {
+            Rejected(Logger, failure);
+            return failure.Message;
+        }
+
         Failed(Logger, failure);
         return $"The training failed with {failure.GetType().Name}: {failure.Message} The silos' logs have the whole error.";
     }
@@ -128,4 +136,7 @@ internal sealed partial class LearningServices(
 
     [LoggerMessage(1, LogLevel.Error, "A training failed.")]
     private static partial void Failed(ILogger logger, Exception failure);
+
+    [LoggerMessage(2, LogLevel.Warning, "A training failed, probably because of its settings or data. Its client has received the error.")]
+    private static partial void Rejected(ILogger logger, Exception failure);
 }
