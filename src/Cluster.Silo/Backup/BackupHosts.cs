@@ -26,6 +26,7 @@ internal sealed class BackupHosts(
     public async Task<(IReadOnlyList<BackupSilo> Silos, IReadOnlyList<string> Silent)> AskAsync()
     {
         var members = Members.OrderBy(member => member.Name, StringComparer.Ordinal).ToList();
+        // Compatibility(0.2.0): Those silos have no backup grain.
         var needed = interfaces.GetGrainInterfaceType(typeof(IBackupGrain));
         var old = members.FindAll(member =>
             manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest) && !manifest.Interfaces.ContainsKey(needed));

@@ -59,7 +59,9 @@ internal sealed class RestoreOrders(IServiceProvider services)
         return (json is null ? null : JsonSerializer.Deserialize<RestoreOrder>(json), eTag);
     }
 
-    /// <summary>Prevents silos of earlier releases from starting. They would ignore both the order and the new state's floors.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): Prevents silos of earlier releases from starting. They would ignore both the order and the new state's floors.
+    /// </summary>
     public Task RaiseFormatAsync(CancellationToken cancellationToken) => services.GetServices<GrainDatabase>()
         .First(database => database.Name == "Default").RaiseFormatAsync(StorageFormat.WithFloors, cancellationToken);
 

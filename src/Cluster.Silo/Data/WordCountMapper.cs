@@ -17,7 +17,7 @@ public sealed class WordCountMapper : Mapper
     private KeyTable? _stopWords;
     private byte[] _folded = [];
 
-    /// <inheritdoc />
+    /// <summary>Reads the settings <c>words</c>, <c>foldCase</c> and <c>stopWords</c>.</summary>
     public override void Configure(IReadOnlyDictionary<string, string> settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
@@ -26,7 +26,7 @@ public sealed class WordCountMapper : Mapper
         _stopWords = WordCountSettings.StopWords(settings, _foldCase);
     }
 
-    /// <inheritdoc />
+    /// <summary>Emits each word of the lines with the value 1, except for the stop words.</summary>
     public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -55,7 +55,7 @@ public sealed class WordCountMapper : Mapper
         }
     }
 
-    /// <inheritdoc />
+    /// <summary>Emits the empty word for an empty last line, if the words are <see cref="WordDefinition.Space"/>.</summary>
     public override void EndFile(bool lastLineIsEmpty, MapOutput output)
     {
         if (_words == WordDefinition.Space && lastLineIsEmpty)

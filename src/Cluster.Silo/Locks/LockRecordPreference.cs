@@ -6,7 +6,9 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Publishes in the silo's manifest that it wants shard records in registers. Earlier releases omit the property.</summary>
+/// <summary>
+/// Compatibility(0.2.0): Publishes in the silo's manifest that it wants shard records in registers. Earlier releases omit the property.
+/// </summary>
 internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPropertiesProvider
 {
     public const string Property = "cluster-records-in-registers";

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Locks;
 /// Hosts a shard, and hands it over on deactivation. <see cref="LockShardPlacement"/> chooses the silo. The grain is never collected as
 /// idle, because Orleans does not see the messages that reach the shard through other shards' grains.
 /// </summary>
-/// <remarks>Silos of earlier releases place it by hash.</remarks>
+/// <remarks>Compatibility(0.3.0): Silos of earlier releases place it by hash.</remarks>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType(TypeName)]
 internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records, IClusterManifestProvider manifests)

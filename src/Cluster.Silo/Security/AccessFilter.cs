@@ -42,7 +42,8 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
     private async Task InvokeReadAsync(IIncomingGrainCallContext context, GuardedCall call)
     {
-        // Clients up to 0.3.0 cannot send a ticket with these calls, and need the replies to get the results of their own jobs.
+        // Compatibility(0.3.0): Clients up to 0.3.0 cannot send a ticket with these calls, and need the replies to get the results of their
+        // own jobs.
         if (RequestContext.Get(Ticket.Key) is null || Identify() is not { } program || rules.Refuse(program, call, null) is not { } refusal)
         {
             await context.Invoke().ConfigureAwait(true);

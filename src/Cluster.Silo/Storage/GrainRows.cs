@@ -8,8 +8,8 @@ namespace Cluster.Silo.Storage;
 /// Reads and writes grain state rows. Each row records its owner. It uses the grain's format 1 address unless another grain's row has taken
 /// it, so silos of both formats share the same rows during an upgrade.
 /// <para>
-/// A format 1 row has no owner, so it could belong to any grain with that address, and each of them reads it. The first to write takes over
-/// the row, and leaves a copy with an empty owner for the others at the inverse address.
+/// Compatibility(0.1.0): A format 1 row has no owner, so it could belong to any grain with that address, and each of them reads it. The
+/// first to write takes over the row, and leaves a copy with an empty owner for the others at the inverse address.
 /// </para>
 /// </summary>
 internal sealed partial class GrainRows(GrainDatabase database)

@@ -2,7 +2,8 @@ namespace Cluster.Silo.Data.Messages;
 
 /// <summary>A request for a segment of an output, starting at a given block.</summary>
 /// <remarks>
-/// With <c>AcceptsLines</c>, a silo that has formatted this part of a pipeline's result sends the lines. Older silos send the items.
+/// With <c>AcceptsLines</c>, a silo that has formatted this part of a pipeline's result sends the lines. Compatibility(0.3.0): Older silos
+/// send the items.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.FetchItem")]
 internal readonly record struct FetchItem(

@@ -62,7 +62,7 @@ internal sealed class PipelineTables(
                 write = write with { IsBlind = true };
             }
 
-            // The plan of a pipeline without tables must name no type that older silos lack.
+            // Compatibility(0.2.0): The plan of a pipeline without tables must name no type that older silos lack.
             return (write is null && schemas.Count == 0 ? null : new JobTables(schemas, write, written, [.. warnings]), files);
         }
         catch (Exception e) when (e is TableException or StoreException)

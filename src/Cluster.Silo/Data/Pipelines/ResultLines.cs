@@ -6,8 +6,8 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// Formats a task's part of a CSV or JSON result, so that the write task only merges lines. The lines follow the items in a segment of
-/// their own, because the write task of an older silo reads the items.
+/// Formats a task's part of a CSV or JSON result, so that the write task only merges lines. Compatibility(0.3.0): The lines follow the
+/// items in a segment of their own, because the write task of an older silo reads the items.
 /// </summary>
 /// <remarks>A line's key is the item's position and then the text. Its value is the position's length, negated; an item's is 1.</remarks>
 internal sealed class ResultLines(string? format) : ResultSink

@@ -27,6 +27,7 @@ internal sealed class UploadGrain(
 
     public async Task<UploadTerms> OfferAsync(PackageAssembly[] packages, CancellationToken cancellationToken)
     {
+        // Compatibility(0.2.0): Those silos cannot load an upload.
         if (Builds.HasOldSilo(manifest))
             return new UploadTerms(Builds.OldSilos, []);
 

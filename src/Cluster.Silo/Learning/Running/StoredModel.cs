@@ -176,7 +176,9 @@ internal sealed record CategoryNames(string Name, string[] Categories)
 
     public string FeatureOf(int code) => $"{Name}={(Categories[code] is "" ? "(missing)" : Categories[code])}";
 
-    /// <summary>Whether None in this column is missing. Earlier releases read it so, and their models keep their predictions.</summary>
+    /// <summary>
+    /// Compatibility(0.4.0): Whether None in this column is missing. Earlier releases read it so, and their models keep their predictions.
+    /// </summary>
     public bool MissesNone(SourceColumn column) => Markers is null && column.HasUndeclaredNone && !Categories.Contains(CsvSettings.None);
 
     /// <summary>The model's code for each category of a table's column: NaN if it is missing, and -1 if it is unknown.</summary>

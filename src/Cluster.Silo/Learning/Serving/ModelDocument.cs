@@ -69,7 +69,9 @@ internal sealed record ModelDocument
     /// <summary>How many of a network's numbers are weights. Its buffers follow them.</summary>
     public int Weights { get; init; }
 
-    /// <summary>The oldest format that can hold a model. Earlier silos ignore unknown fields, but refuse a later format.</summary>
+    /// <summary>
+    /// Compatibility(0.3.0): The oldest format that can hold a model. Earlier silos ignore unknown fields, but refuse a later format.
+    /// </summary>
     public static int FormatOf(StoredModel model) => model switch
     {
         { Features.Encoder.HasPages: true } => 3,

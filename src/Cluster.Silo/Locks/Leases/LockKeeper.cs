@@ -9,7 +9,8 @@ using Orleans.Placement;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Passes calls for leases to their shard. While a silo of 0.3.0 is in the cluster, this silo's <see cref="LockKeeper"/> serves them.
+/// Passes calls for leases to their shard. Compatibility(0.3.0): While a silo of 0.3.0 is in the cluster, this silo's
+/// <see cref="LockKeeper"/> serves them.
 /// </summary>
 [Reentrant, Immovable, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType("lockkeeper")]
@@ -29,7 +30,9 @@ internal sealed class LockKeeperGrain(LockKeeper keeper, IClusterManifestProvide
         || (await Shard.SendAsync(new(name, request) { Token = token, IsRelease = true })).Outcome == LeaseOutcome.Released;
 }
 
-/// <summary>Holds locks during an upgrade from 0.3.0, and releases each lock when its caller's lease expires.</summary>
+/// <summary>
+/// Compatibility(0.3.0): Holds locks during an upgrade from 0.3.0, and releases each lock when its caller's lease expires.
+/// </summary>
 /// <remarks>
 /// A caller's lease never outlasts the lease that the shard has confirmed to the keeper's session. That session is never closed. If this
 /// silo stops or crashes, the shard waits for the session's lease to expire, so all callers' leases remain valid.

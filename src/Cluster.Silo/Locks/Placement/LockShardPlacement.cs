@@ -6,7 +6,9 @@ using Orleans.Runtime.Placement;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Places lock shards evenly. It is not an attribute, because earlier releases fail on a strategy that they lack.</summary>
+/// <summary>
+/// Places lock shards evenly. Compatibility(0.3.0): It is not an attribute, because earlier releases fail on a strategy that they lack.
+/// </summary>
 internal sealed class LockShardPlacement : PlacementStrategy, IPlacementStrategyResolver
 {
     public static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);

@@ -87,7 +87,7 @@ internal sealed partial class LockShard
         if (IsOutdated)
             return LockShardRecord.AfterLoss([Record() with { Epoch = _observedEpoch }]);
 
-        // Only a successor of 0.3.0 needs the claims of leases.
+        // Compatibility(0.3.0): Only a successor of 0.3.0 needs the claims of leases.
         var claims = _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values).Concat(StoredLeases.Select(l => l.Claim));
         return Record() with
         {

@@ -11,7 +11,8 @@ namespace Cluster.Silo.Registers.Configuration;
 /// <param name="Shards">By shard.</param>
 internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfiguration> Shards)
 {
-    // Stored in Zones under keys that are not silo names, because silos of 0.1.0 preserve zones but drop unknown properties.
+    // Compatibility(0.1.0): Stored in Zones under keys that are not silo names, because silos of 0.1.0 preserve zones but drop unknown
+    // properties.
     private const string IdentityKey = "$map";
     private const string RivalsKey = "$rivals";
 
@@ -132,7 +133,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
         return Identity is not { } identity || identity.CanHave(epochs);
     }
 
-    /// <summary>Adds an identity to a map created by 0.1.0.</summary>
+    /// <summary>Compatibility(0.1.0): Adds an identity to a map created by 0.1.0.</summary>
     public RegisterMap Identify() =>
         this with { Revision = Revision + 1, Zones = Set(Zones, IdentityKey, new MapIdentity(1, Guid.NewGuid()).ToString()) };
 

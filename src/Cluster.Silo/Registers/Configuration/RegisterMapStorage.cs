@@ -32,7 +32,7 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     /// <exception cref="InconsistentStateException">The map has changed since it was read.</exception>
     public async Task<string?> WriteAsync(RegisterMap map, string? eTag)
     {
-        // Lock out earlier releases, which do not support floors and would reuse versions.
+        // Compatibility(0.2.0): Lock out earlier releases, which do not support floors and would reuse versions.
         if (HasFloors(map) && services.GetServices<GrainDatabase>().FirstOrDefault(database => database.Name == "Default") is { } grains)
             await grains.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
         return await Row.WriteAsync(map.ToString(), eTag);

@@ -16,7 +16,8 @@ internal sealed partial class RegisterMaster
     }
 
     /// <summary>
-    /// Whether this silo must act as a second master: its replicas need a new epoch, and the first silo's release cannot detect that.
+    /// Compatibility(0.2.0): Whether this silo must act as a second master: its replicas need a new epoch, and the first silo's release
+    /// cannot detect that.
     /// </summary>
     private async Task<bool> MustActAsMasterAsync(string first)
     {

@@ -102,7 +102,8 @@ internal sealed record RegisterPlanner(
         IsPresent(member, shard) && _present[member.Name].Complete[shard] == epoch;
 
     /// <summary>
-    /// Null while a silo of 0.3.0 or earlier may take part. It finds homes by rank, and as the master it would move all shards back.
+    /// Compatibility(0.3.0): Null while a silo of 0.3.0 or earlier may take part. It finds homes by rank, and as the master it would move
+    /// all shards back.
     /// </summary>
     private static CopysetRing? PlanRing(
         IReadOnlyList<ReplicaHostStatus> present, IReadOnlySet<string> goneForLong, IReadOnlyDictionary<string, string> zones,

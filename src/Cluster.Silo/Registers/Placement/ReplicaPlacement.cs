@@ -4,7 +4,8 @@ namespace Cluster.Silo.Registers.Placement;
 
 /// <summary>
 /// Chooses the silos of a shard by rendezvous hashing (Thaler and Ravishankar 1998): each silo has a rank for each shard that depends on
-/// the two names alone. Releases up to 0.3.0 place shards this way, so it must not change. See <see cref="CopysetRing"/>.
+/// the two names alone. Compatibility(0.3.0): Releases up to 0.3.0 place shards this way, so it must not change. See
+/// <see cref="CopysetRing"/>.
 /// </summary>
 internal static class ReplicaPlacement
 {

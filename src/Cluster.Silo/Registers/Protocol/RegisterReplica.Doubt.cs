@@ -10,7 +10,10 @@ internal sealed partial class RegisterReplica
 
     private Recall Recall => Doubt?.Recall ?? Recall.Whole;
 
-    /// <summary>Joiners of earlier releases know only <see cref="FetchAnswer.Page"/>, and so count no replica that is in doubt.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): Joiners of earlier releases know only <see cref="FetchAnswer.Page"/>, and so count no replica that is in
+    /// doubt.
+    /// </summary>
     private FetchAnswer PageAnswer => Doubt is null ? FetchAnswer.Page : FetchAnswer.DoubtedPage;
 
     private ReplicaEpochs Epochs => Doubt is { } doubt

@@ -21,7 +21,7 @@ internal sealed partial class RegisterReplica
             if (Floor.Version != Carstamp.Zero)
                 return new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false);
 
-            // Earlier releases page by register name.
+            // Compatibility(0.2.0): Earlier releases page by register name.
             KeyValuePair<string, RegisterState>[] registers =
             [
                 .. _table.Names

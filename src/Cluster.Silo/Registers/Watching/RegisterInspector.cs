@@ -30,7 +30,7 @@ internal sealed class RegisterInspector(
             if (listed.Length == 0)
                 return [];
 
-            // Earlier releases also list some reserved names.
+            // Compatibility(0.1.0): Earlier releases also list some reserved names.
             var keys = Array.FindAll(listed, key => !ReservedNames.Has(RegisterKeys.NameOf(key)));
             var (found, _, deleting) = Compare(keys, await AskEveryShardAsync(host => host.LookAsync(keys)));
             var deleted = await FindDeletedAsync(deleting);

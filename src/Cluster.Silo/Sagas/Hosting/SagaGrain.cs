@@ -120,7 +120,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return null;
         }
 
-        // Only an older client keeps polling. It does not know that this state is final, and would wait forever.
+        // Compatibility(0.2.0): Only an older client keeps polling. It does not know that this state is final, and would wait forever.
         if (known == TerminatedRevision && record.State == SagaState.Terminated)
             throw new ClusterException($"The saga {Id} has no result. {record.Failure}");
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)

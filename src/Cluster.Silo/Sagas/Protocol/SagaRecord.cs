@@ -81,7 +81,9 @@ internal sealed record SagaRecord
     /// <summary>Whether a step needs attention. A step that has not begun matters only while the saga goes forward.</summary>
     public bool IsStuck(StepRecord step) => step.IsStuck && (State == SagaState.Running || step.State != SagaStepState.Waiting);
 
-    /// <summary>The part of a settled record that stays in its register. The step tells the users of an older silo why.</summary>
+    /// <summary>
+    /// The part of a settled record that stays in its register. Compatibility(0.4.0): The step tells the users of an older silo why.
+    /// </summary>
     public SagaRecord Archived(string page) => new()
     {
         Kind = Kind,

@@ -3,10 +3,10 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// Keeps older silos from driving a record that they would damage. They would drop due times and signals, and treat a terminated saga as
-/// unfinished. They do not run a saga whose step names differ from their code's, and they log those names. Such a record is therefore
-/// stored with an extra step that has an invalid name. Release 0.3.0 removes one such step, and would drop the parent of a child saga, or
-/// roll back because of an unchecked signal that it cannot read. Those records get two extra steps.
+/// Compatibility(0.3.0): Keeps older silos from driving a record that they would damage. They would drop due times and signals, and treat a
+/// terminated saga as unfinished. They do not run a saga whose step names differ from their code's, and they log those names. Such a record
+/// is therefore stored with an extra step that has an invalid name. Release 0.3.0 removes one such step, and would drop the parent of a
+/// child saga, or roll back because of an unchecked signal that it cannot read. Those records get two extra steps.
 /// </summary>
 internal static class SagaSeal
 {

@@ -19,7 +19,10 @@ internal sealed record BoundQuery(
 {
     public IReadOnlyList<string?> TableWarnings { get; init; } = [];
 
-    /// <summary>Release 0.4.0 stored a view of the database postgresql in this form, without the types on which its casts rely.</summary>
+    /// <summary>
+    /// Compatibility(0.4.0): Release 0.4.0 stored a view of the database postgresql in this form, without the types on which its casts
+    /// rely.
+    /// </summary>
     public IEnumerable<string> Warnings => StreamViews.Select(view => view.Warning).Concat(TableWarnings).OfType<string>().Concat(
         from view in Views
         let text = view.Value.Text

@@ -53,8 +53,8 @@ internal sealed record SqlPart(
     public byte[]? Inputs { get; init; }
 
     /// <summary>
-    /// The tree of a part with inputs. Its question then has no text, so that an older silo fails instead of reading a local folder with
-    /// a table's name.
+    /// The tree of a part with inputs. Compatibility(0.2.0): Its question then has no text, so that an older silo fails instead of reading
+    /// a local folder with a table's name.
     /// </summary>
     [Id(10)]
     public string? Tree { get; init; }

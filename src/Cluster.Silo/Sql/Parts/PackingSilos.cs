@@ -3,8 +3,8 @@ using Orleans.Metadata;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>
-/// Advertises in the silo's manifest that it supports packed rows, rewrites of files, deletion vectors and column mapping. Releases before
-/// 0.4 lack the property.
+/// Compatibility(0.3.0): Advertises in the silo's manifest that it supports packed rows, rewrites of files, deletion vectors and column
+/// mapping. Releases before 0.4 lack the property.
 /// </summary>
 internal sealed class PackingSilos : IGrainPropertiesProvider
 {

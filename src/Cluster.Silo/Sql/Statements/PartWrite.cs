@@ -8,7 +8,10 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>The write request for one part of a statement. Sent as JSON, so that the message uses no type that older silos lack.</summary>
+/// <summary>
+/// The write request for one part of a statement. Compatibility(0.3.0): Sent as JSON, so that the message uses no type that older silos
+/// lack.
+/// </summary>
 /// <param name="Query">The tree of the query for the part's rows.</param>
 /// <param name="Types">The columns that the whole query has, see <see cref="WorkerRequest.Types"/>.</param>
 /// <param name="Output">How the rows are written.</param>

@@ -19,7 +19,9 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
     public bool CanWrite(SplitStep step, string merge) =>
         IsDivisible && step.GivesResult && !QueryTree.Root(merge).Items("modifiers").Any();
 
-    /// <summary>Returns the step with parts that write. They have no query for an older silo, which therefore fails them.</summary>
+    /// <summary>
+    /// Returns the step with parts that write. Compatibility(0.3.0): They have no query for an older silo, which therefore fails them.
+    /// </summary>
     public SplitStep Plan(SplitStep step, string merge, IReadOnlyList<string> types) => step with
     {
         Parts = [.. step.Parts.Select((part, index) =>

@@ -266,7 +266,7 @@ internal sealed class StreamGrain(
         StreamServices.ThrowIfUnreadable(_stream!.Plan);
         var change = new PlanChange(await DescribeAsync(_stream.Plan), plan);
 
-        // Older clients return the pieces without their descriptions.
+        // Compatibility(0.3.0): Older clients return the pieces without their descriptions.
         if (change.Dropped.Select(IdentityOf).Except(mayDrop.Select(IdentityOf)).Any())
         {
             throw new ArgumentException(

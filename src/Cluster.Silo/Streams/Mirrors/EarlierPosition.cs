@@ -3,7 +3,10 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Mirrors;
 
-/// <summary>Continues from a position of release 0.4.0, which has a hash of each table's definition and no state for each table.</summary>
+/// <summary>
+/// Compatibility(0.4.0): Continues from a position of release 0.4.0, which has a hash of each table's definition and no state for each
+/// table.
+/// </summary>
 internal static class EarlierPosition
 {
     /// <summary>A copy whose source has changed since the position waits for a snapshot.</summary>

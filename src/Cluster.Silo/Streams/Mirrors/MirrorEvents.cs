@@ -13,7 +13,7 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     /// </summary>
     public const int Continues = -1, Ends = -2, Names = -3;
 
-    /// <summary>A silo of release 0.4.0 cannot continue. With this mark it fails, and keeps the position.</summary>
+    /// <summary>Compatibility(0.4.0): A silo of release 0.4.0 cannot continue. With this mark it fails, and keeps the position.</summary>
     private static readonly CatalogMark Unknown = new("", null, "", "", null!, []);
 
     private readonly List<MirroredTable> _tables = [.. start.Mirror?.Tables ?? []];

@@ -9,8 +9,8 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>
 /// Keeps the last epoch of an output in the database that it writes to.
 /// <para>
-/// Older silos know only the row <c>stream.0</c>. The first stream to claim that row, in <c>stream.0/owner</c>, keeps using it. Other
-/// streams of the name, in other clusters or started after that one was forgotten, use <c>stream.0/life</c>.
+/// Compatibility(0.2.0): Older silos know only the row <c>stream.0</c>. The first stream to claim that row, in <c>stream.0/owner</c>, keeps
+/// using it. Other streams of the name, in other clusters or started after that one was forgotten, use <c>stream.0/life</c>.
 /// </para>
 /// </summary>
 internal sealed class PostgresEpochs(StreamOutput output)
@@ -54,7 +54,10 @@ internal sealed class PostgresEpochs(StreamOutput output)
         }
     }
 
-    /// <summary>The last epoch. A stream without one begins above the shared row, by which an older silo would drop its epochs.</summary>
+    /// <summary>
+    /// The last epoch. Compatibility(0.2.0): A stream without one begins above the shared row, by which an older silo would drop its
+    /// epochs.
+    /// </summary>
     public async Task<long> LastAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var (row, epochs) = await FindAsync(connection, cancellationToken);
@@ -82,7 +85,8 @@ internal sealed class PostgresEpochs(StreamOutput output)
                 $"SELECT output, epoch FROM {Table} WHERE output IN ($1, $2, $3)", [_shared, _own, _owner], cancellationToken);
             var epochs = rows.ToDictionary(row => (string)row[0]!, row => (long)row[1]!);
 
-            // A shared row without a claim was written by an older silo, and so belongs to no stream that was created since.
+            // Compatibility(0.2.0): A shared row without a claim was written by an older silo, and so belongs to no stream that was created
+            // since.
             if (epochs.ContainsKey(_own))
                 return (_own, epochs);
             if (epochs.TryGetValue(_owner, out var claim))

@@ -20,7 +20,8 @@ internal static class ParticipantRecordCodec
     private const byte LayoutBefore = 1;
 
     /// <summary>
-    /// Encoded like <see cref="Layout"/>. Version 0.1.0 rejects this number, so it never mistakes a <see cref="Loan.Mark"/> for a value.
+    /// Encoded like <see cref="Layout"/>. Compatibility(0.1.0): Version 0.1.0 rejects this number, so it never mistakes a
+    /// <see cref="Loan.Mark"/> for a value.
     /// </summary>
     private const byte LayoutWithLoans = 3;
     private const int FlagsAt = 1;

@@ -76,7 +76,8 @@ internal sealed class TransactionInspector(
         }
         catch (TypeLoadException)
         {
-            // During a rolling upgrade, a silo of the first release lacks this method. List its journal and filter the entries here.
+            // Compatibility(0.1.0): During a rolling upgrade, a silo of the first release lacks this method. List its journal and filter
+            // the entries here.
             return
             [
                 .. (await silo.ListAsync(null, MaxOfFirstRelease))

@@ -15,7 +15,8 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
     public FitResult Open(OpenTask task)
     {
         var (model, report) = ModelFile.Open(task.Model, learner.Services.Networks);
-        // Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again repairs its file.
+        // Compatibility(0.3.0): Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again
+        // repairs its file.
         var hasTwoClasses = model.Model is TreeClassPredictor { Model.Trees: [{ Outputs: 2 }, ..] };
         // They also wrote one spelling of each boolean.
         var hasBooleans = model is { Names.Seen: null, Model: not NetworkPredictor }

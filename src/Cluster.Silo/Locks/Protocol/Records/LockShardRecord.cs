@@ -71,8 +71,8 @@ internal sealed record LockShardRecord
     public bool IsOfSameActivation(LockShardRecord other) => Epoch == other.Epoch && Owner == other.Owner;
 
     /// <summary>
-    /// Returns the document that stores this record in a role. Silos of earlier releases ignore roles, so a document that is not live
-    /// carries the maximum epoch. That stops their activation and keeps them from starting another.
+    /// Returns the document that stores this record in a role. Compatibility(0.2.0): Silos of earlier releases ignore roles, so a document
+    /// that is not live carries the maximum epoch. That stops their activation and keeps them from starting another.
     /// </summary>
     public LockShardRecord InRole(RecordRole role) =>
         role == RecordRole.Live ? this : new LockShardRecord { Epoch = LockToken.MaxEpoch, Role = role, Kept = this };

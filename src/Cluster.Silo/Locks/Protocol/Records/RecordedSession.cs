@@ -8,8 +8,8 @@ namespace Cluster.Silo.Locks.Protocol;
 internal sealed record RecordedSession([property: Id(0)] Guid Id, [property: Id(1)] string Route, [property: Id(2)] string Label)
 {
     /// <summary>
-    /// The shard's stored leases, if this session is their placeholder. A silo of 0.3.0 ignores them, and waits for the session as for a
-    /// crashed client.
+    /// The shard's stored leases, if this session is their placeholder. Compatibility(0.3.0): A silo of 0.3.0 ignores them, and waits for
+    /// the session as for a crashed client.
     /// </summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<RecordedLease>? Leases { get; init; }

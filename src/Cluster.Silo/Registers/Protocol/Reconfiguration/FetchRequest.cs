@@ -6,7 +6,9 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="After">The last name of the page before, or null for the first page.</param>
 /// <param name="Limit">How many registers a page has; a shorter page is the last.</param>
 /// <param name="Incarnation">The expected identity of the source's disk. Silos of 0.1.0 send 0.</param>
-/// <param name="Leaf">The first leaf of the page. Null from earlier releases, which use <paramref name="After"/> and the limit.</param>
+/// <param name="Leaf">
+/// The first leaf of the page. Compatibility(0.2.0): Null from earlier releases, which use <paramref name="After"/> and the limit.
+/// </param>
 /// <param name="Digests">The requester's leaf digests, so that equal leaves are skipped; null if it has no registers.</param>
 /// <param name="WeakOrigin">Set to ask for weaker values, in place of strong ones: the origin of a sweep, else 0.</param>
 /// <param name="WithCollections">Whether counters, sets and maps come with the weaker values. Silos of 0.3.0 ignore it.</param>
@@ -25,7 +27,7 @@ internal sealed record FetchRequest(
 /// <summary>A page of a sealed replica's registers.</summary>
 /// <param name="Answer">The outcome of the request.</param>
 /// <param name="Epoch">The replica's epoch.</param>
-/// <param name="Registers">The page in name order. Used only if either silo runs an earlier release.</param>
+/// <param name="Registers">The page in name order. Compatibility(0.2.0): Used only if either silo runs an earlier release.</param>
 /// <param name="IsLast">Whether no page follows.</param>
 /// <param name="Recall">Whether the replica may have forgotten something.</param>
 /// <param name="Packed">The page by leaves, see <see cref="TransferPages"/>.</param>

@@ -17,7 +17,7 @@ internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> conve
     private readonly RecordShape _shape = RecordShape.Of(typeof(TRecord));
     private RowMaker<TRecord> _maker = null!;
 
-    /// <summary>With basic readers alone, this is the hash that release 0.3.0 stored.</summary>
+    /// <summary>Compatibility(0.3.0): With basic readers alone, this is the hash that release 0.3.0 stored.</summary>
     public override string Form => ReplicatedTable.Hash(_shape.Members.Zip(_maker.Readers)
         .OrderBy(pair => pair.First.Name, StringComparer.Ordinal).Select(pair => pair.Second)
         .SelectMany(reader =>

@@ -28,7 +28,10 @@ internal sealed record FileProgress(string Path, FileKey Key)
     /// <summary>The number of line feeds before <see cref="At"/>; null if they have not been counted.</summary>
     public long? Lines { get; init; }
 
-    /// <summary>When the part was last taken over from an older silo, in UTC ticks, or 0. Null if such a silo wrote the position.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): When the part was last taken over from an older silo, in UTC ticks, or 0. Null if such a silo wrote the
+    /// position.
+    /// </summary>
     public long? TakenOver { get; init; }
 
     /// <summary>Whether the last read ended before the end of the file.</summary>

@@ -12,7 +12,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     /// <summary>The maximum number of missing files to remember. They may reappear, for example after a network folder's outage.</summary>
     private const int MaxGone = 32;
 
-    /// <summary>Positions without files. Older silos write the first, and read the second as the same.</summary>
+    /// <summary>Positions without files. Compatibility(0.2.0): Older silos write the first, and read the second as the same.</summary>
     private const string OlderEmpty = "[]", Empty = "[ ]";
 
     private readonly FoundFiles _files;
@@ -21,7 +21,9 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     private readonly List<TrackedFile<T>> _tracked;
     private readonly List<(RecordPlaces Places, int From, int Count)> _given = [];
 
-    /// <summary>Older silos drop a log whose copy they cannot find, so a generation from before this time may have been read.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): Older silos drop a log whose copy they cannot find, so a generation from before this time may have been read.
+    /// </summary>
     private readonly long _takenOver;
     private ILookup<string?, FoundFile>? _found;
     private (FileProgress[] Files, string Text)? _position;

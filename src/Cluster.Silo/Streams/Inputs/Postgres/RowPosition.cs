@@ -27,8 +27,8 @@ internal readonly record struct RowPosition(long Key, int Taken = 0, TableMark? 
     }
 
     /// <summary>
-    /// The key, then the mark's bits as spaces and tabs. Older silos parse a position as an integer, which may end in white space, so
-    /// they can take the table over. They fail on a position between rows of one key.
+    /// The key, then the mark's bits as spaces and tabs. Compatibility(0.2.0): Older silos parse a position as an integer, which may end in
+    /// white space, so they can take the table over. They fail on a position between rows of one key.
     /// </summary>
     public override string ToString() => Key.ToString(CultureInfo.InvariantCulture) + (Taken > 0 ? $"+{Taken}" : "")
         + (Mark is var (a, b, c, d) ? $"{a:B32}{b:B32}{c:B32}{d:B32}".Replace('0', ' ').Replace('1', '\t') : "");

@@ -3,7 +3,9 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Decides whether states may be borrowed. A version 0.1.0 silo cannot activate a grain whose state is lent.</summary>
+/// <summary>
+/// Compatibility(0.1.0): Decides whether states may be borrowed. A version 0.1.0 silo cannot activate a grain whose state is lent.
+/// </summary>
 internal sealed class LendingSilos(
     IClusterMembershipService membership,
     IClusterManifestProvider manifests,
