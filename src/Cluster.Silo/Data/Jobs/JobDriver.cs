@@ -179,10 +179,10 @@ internal sealed class JobDriver
         while (!timeout.IsCompleted && AwaitsSilos() && MayContinue())
             await Task.WhenAny(_changed.Task, timeout);
 
+        cancellationToken.ThrowIfCancellationRequested();
+
         bool AwaitsSilos() => _pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen);
         bool MayContinue() => !_isFenced && _failure is null;
-
-        cancellationToken.ThrowIfCancellationRequested();
     }
 
     private async Task WatchMembershipAsync(CancellationToken stopping)

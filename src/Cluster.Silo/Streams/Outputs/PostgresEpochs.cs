@@ -85,12 +85,12 @@ internal sealed class PostgresEpochs(StreamOutput output)
                 $"SELECT output, epoch FROM {Table} WHERE output IN ($1, $2, $3)", [_shared, _own, _owner], cancellationToken);
             var epochs = rows.ToDictionary(row => (string)row[0]!, row => (long)row[1]!);
 
-            // Compatibility(0.2.0): A shared row without a claim was written by an older silo, and so belongs to no stream that was created
-            // since.
             if (epochs.ContainsKey(_own))
                 return (_own, epochs);
             if (epochs.TryGetValue(_owner, out var claim))
                 return (claim == _claim ? _shared : _own, epochs);
+
+            // Compatibility(0.2.0): An older silo wrote a shared row without a claim, so it belongs to no stream that was created since.
             if (output.Format > 0 && epochs.ContainsKey(_shared))
                 return (_own, epochs);
 

@@ -27,6 +27,7 @@ internal sealed partial class ParticipantHost
                 if (floor >= record.Stamp.Epoch)
                     version = await TryWriteAsync(version!.Value, record = record.TakeOver(_owner, floor));
             }
+
             if (version is null)
                 continue;
 

@@ -64,9 +64,8 @@ internal sealed class RegisterSpace : IDiskStatus
             return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: FullText(_silo));
         if (op is { IsWeak: false, IsRead: false } && StalledByFullDisks.TryGetValue(op.Shard, out var stalled))
             return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: stalled);
-        if (op.IsRead || Bytes < Quota)
-            return null;
-        if (ReservedNames.Has(op.Name) || !Grows(op))
+        var isLimited = !op.IsRead && Bytes >= Quota && !ReservedNames.Has(op.Name);
+        if (!isLimited || !Grows(op))
             return null;
         return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: ExplainQuota(), IsOverQuota: true);
     }

@@ -58,8 +58,7 @@ internal sealed class StateTransfer
             return false;
         var floor = response.Floor?.Version ?? default;
         var endsStrongValues = response.IsLast && !source.HasGivenStrong;
-        var hasOtherFloor = floor != default && floor != OwnFloor;
-        var changesFloor = IsSweep || hasOtherFloor;
+        var changesFloor = IsSweep || (floor != default && floor != OwnFloor);
         var weakFollow = endsStrongValues && (changesFloor || GivesToNewQuorum(response));
         if (!Tally.Count(name, weakFollow ? response with { IsLast = false } : response))
             return false;

@@ -27,7 +27,7 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
             throw TableCatalog.Exists(entry);
 
         var sinks = new[] { create.Sink, create.DeadLetters }.OfType<SqlSink>().ToList();
-        if (sinks is [var first, var second] && IsSameSink(first, second))
+        if (sinks is [var first, var second] && IsSameKind(first, second) && IsSame(first.Name, second.Name))
             throw new SqlFailedException($"The results and the dead letters both go to {first.Name}. Give each its own sink.");
 
         var written = sinks.Concat(create.Copies).Where(sink => sink.IsTable).Select(sink => sink.Name).ToList();
@@ -45,11 +45,6 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
         }
 
         static bool IsSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);
-    }
-
-    private static bool IsSameSink(SqlSink first, SqlSink second)
-    {
-        var isSameKind = first.Kind == second.Kind || (first.IsTable && second.IsTable);
-        return isSameKind && IsSame(first.Name, second.Name);
+        static bool IsSameKind(SqlSink one, SqlSink other) => one.Kind == other.Kind || (one.IsTable && other.IsTable);
     }
 }
