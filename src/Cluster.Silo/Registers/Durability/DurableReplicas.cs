@@ -140,20 +140,20 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     public IEnumerable<KeyValuePair<string, RegisterState>> Freeze(int shard) => Shard(shard).Freeze();
 
     /// <summary>Returns a page of a shard for a replica that joins a later configuration.</summary>
-    /// <inheritdoc cref="HandleAsync" path="/exception"/>
+    /// <inheritdoc cref="HandleAsync(int, ReplicaRequest)" path="/exception"/>
     public Task<FetchResponse> FetchAsync(int shard, FetchRequest request) => Shard(shard).RunAsync(replica => replica.Fetch(request));
 
     /// <summary>Begins to join a configuration, see <see cref="RegisterReplica.Join"/>.</summary>
-    /// <inheritdoc cref="HandleAsync" path="/exception"/>
+    /// <inheritdoc cref="HandleAsync(int, ReplicaRequest)" path="/exception"/>
     public Task<StateTransfer?> JoinAsync(int shard, string name, ReplicaConfiguration configuration) =>
         Shard(shard).RunAsync(replica => replica.Join(name, configuration));
 
     /// <summary>Installs a complete transfer; the task completes when the replica is durably a voter.</summary>
-    /// <inheritdoc cref="HandleAsync" path="/exception"/>
+    /// <inheritdoc cref="HandleAsync(int, ReplicaRequest)" path="/exception"/>
     public Task<long> InstallAsync(int shard, StateTransfer transfer) => Shard(shard).RunAsync(replica => replica.Install(transfer));
 
     /// <summary>Returns the epochs of a shard's replica.</summary>
-    /// <inheritdoc cref="HandleAsync" path="/exception"/>
+    /// <inheritdoc cref="HandleAsync(int, ReplicaRequest)" path="/exception"/>
     public Task<ReplicaEpochs> GetEpochsAsync(int shard) =>
         _log.Full is { } full ? GetEpochsWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.GetEpochs());
 
@@ -170,7 +170,7 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     public string[] Names(int shard, string prefix) => Shard(shard).Names(prefix);
 
     /// <summary>Appends a record of a convergent state; the task completes when it and all before it are durable.</summary>
-    /// <inheritdoc cref="HandleAsync" path="/exception"/>
+    /// <inheritdoc cref="HandleAsync(int, ReplicaRequest)" path="/exception"/>
     public Task AppendConvergentAsync(int shard, byte[] record) =>
         RegisterShards.IsInMemory(shard) ? Task.CompletedTask : Task.WhenAll(_log.AppendAsync(ConvergentStream, record), Held);
 

@@ -15,7 +15,7 @@ internal sealed class ShardReplay
     private byte[] _buffer = [];
     private int _length;
 
-    /// <summary>The replica of each shard that has a record. Complete after <see cref="Apply"/>.</summary>
+    /// <summary>The replica of each shard that has a record. Complete after <see cref="Apply()"/>.</summary>
     public RegisterReplica?[] Replicas { get; } = new RegisterReplica?[RegisterShards.Durable];
 
     public void Add(byte stream, ReadOnlySpan<byte> record)

@@ -83,7 +83,7 @@ internal sealed class StreamSilos(
     /// <inheritdoc cref="StreamStatus.Operators"/>
     public StreamOperator[] Operators => _graph?.Describe([.. _overdue.Values.SelectMany(answer => answer.Awaited ?? [])]) ?? [];
 
-    /// <inheritdoc cref="DeletionCosts.AdviceFor"/>
+    /// <inheritdoc cref="Outputs.DeletionCosts.AdviceFor"/>
     public string? Advice => services.DeletionCosts.AdviceFor(_plan);
 
     public bool IsStopping => _stop.Task.IsCompleted;
