@@ -67,9 +67,10 @@ internal sealed partial class LocalApplication
             foreach (var line in lines)
             {
                 var text = WithoutTime(line.Content);
+                var showsOutput = hasProcess && (resource.IsWanted || !resource.IsProgram);
                 if (text.StartsWith(remark, StringComparison.Ordinal))
                     hasProcess = true;
-                else if (line.IsErrorMessage || (hasProcess && (resource.IsWanted || !resource.IsProgram)))
+                else if (line.IsErrorMessage || showsOutput)
                     Logs.Append(resource.Name, line.IsErrorMessage, text);
             }
         }

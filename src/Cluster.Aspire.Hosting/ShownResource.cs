@@ -65,7 +65,9 @@ internal sealed class ShownResource
         var wasDown = IsDown;
         var wasStopping = Status.State == ResourceState.Stopping;
         IsDown = state is null || state == KnownResourceStates.NotStarted || KnownResourceStates.TerminalStates.Contains(state);
-        if (IsDown && !wasDown && HasRun(state, snapshot) && IsWanted && !wasStopping && !IsProgram && snapshot.ExitCode is not 0)
+        var hasJustEnded = IsDown && !wasDown && HasRun(state, snapshot);
+        var shouldKeepRunning = IsWanted && !wasStopping && !IsProgram;
+        if (hasJustEnded && shouldKeepRunning && snapshot.ExitCode is not 0)
             return Die(snapshot);
 
         if (IsDown && Status is { State: ResourceState.Waiting or ResourceState.FailedToStart, Reason: not null } && IsWanted)
@@ -78,6 +80,7 @@ internal sealed class ShownResource
         var (mapped, reason) = MapState(state, snapshot);
         var processId = snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?;
         _isLaunched = processId is not null;
+        var hasProcess = state == KnownResourceStates.Running || mapped == ResourceState.Stopping;
         Status = Status with
         {
             State = mapped,
@@ -87,7 +90,7 @@ internal sealed class ShownResource
                 : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal))
                     .Select(url => url.Url)],
             // Until the process runs, Aspire reports 0 or the ID of the previous process. Neither is safe to pass to kill.
-            ProcessId = processId > 0 && (state == KnownResourceStates.Running || mapped == ResourceState.Stopping) ? processId : null,
+            ProcessId = processId > 0 && hasProcess ? processId : null,
             StartedAt = snapshot.StartTimeStamp is { } started ? new DateTimeOffset(started.ToUniversalTime()) : null,
             Restarts = Restarts,
             ExitCode = IsDown ? snapshot.ExitCode : null,

@@ -92,7 +92,11 @@ internal sealed record ColumnForm(ValueKind Kind)
         if (Kind == ValueKind.Boolean)
             return bool.TryParse(text, out var truth) ? (truth ? "true" : "false") : null;
         if (Kind == ValueKind.Date)
-            return DateText.Parse(text, DayFirst) is { } day && (HasTime || !day.HasTime) ? day.ToString() : null;
+        {
+            if (DateText.Parse(text, DayFirst) is not { } day)
+                return null;
+            return HasTime || !day.HasTime ? day.ToString() : null;
+        }
 
         var numbers = new CsvNumbers(DecimalComma ?? false, ';');
         if (!numbers.TryParse(text, out double number, out var unit) || !double.IsFinite(number))
@@ -143,11 +147,14 @@ internal sealed record ColumnForm(ValueKind Kind)
         var comma = DecimalComma == true;
         var hasFraction = column.Seen.HasFlag(comma ? Traits.FractionByComma : Traits.FractionByPoint);
         var kind = hasFraction ? ValueKind.Number : column.Seen.HasFlag(Traits.BeyondLong) ? ValueKind.Id : ValueKind.Integer;
-        var isPlain = !column.Seen.HasFlag(Traits.NotPlain) && !(comma && (column.UnclearPoint ?? column.OnlyComma) is not null);
+        var needsRewriting = comma && (column.UnclearPoint ?? column.OnlyComma) is not null;
+        var isPlain = !column.Seen.HasFlag(Traits.NotPlain) && !needsRewriting;
         var form = this with { Kind = kind, IsPlain = isPlain || kind == ValueKind.Id };
+        if (DecimalComma is not null)
+            return form;
 
         // Spreadsheets that write semicolons write decimal commas, but other programs do not.
-        var unclear = DecimalComma is null ? column.UnclearComma ?? (separator == ';' ? column.UnclearPoint : null) : null;
+        var unclear = column.UnclearComma ?? (separator == ';' ? column.UnclearPoint : null);
         return unclear is null ? form : form.With(DoubtKind.DecimalSign, unclear);
     }
 

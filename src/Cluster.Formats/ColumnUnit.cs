@@ -21,7 +21,8 @@ internal struct ColumnUnit(char known)
         // Accountants write the currency in the first row only, but 12 among percentages may be 12% or 1200%.
         _hasBare |= unit == default && !isZero;
         Sign = Sign == default ? unit : Sign;
-        return (unit == default || unit == Sign) && !(_hasBare && Sign == '%');
+        var mixesPercentages = _hasBare && Sign == '%';
+        return (unit == default || unit == Sign) && !mixesPercentages;
     }
 
     /// <summary>Merges the units that another instance has seen. Returns false if they conflict.</summary>

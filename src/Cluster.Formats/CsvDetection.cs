@@ -84,7 +84,8 @@ internal static partial class CsvDetection
         while (rows.Count < SampleRows && reader.Read())
         {
             // The sample may end mid-row, even inside a quoted field whose lines would be mistaken for rows.
-            if (isCut && (reader.End == text.Length || (reader.OpenLine == reader.Line && rows.Count > 0)))
+            var endsInQuotes = reader.OpenLine == reader.Line && rows.Count > 0;
+            if (isCut && (reader.End == text.Length || endsInQuotes))
                 break;
             var fields = new byte[reader.Count][];
             for (var i = 0; i < fields.Length; i++)
@@ -127,13 +128,15 @@ internal static partial class CsvDetection
     // Without a header, an apparent title may be a row with few values, or a header that is shorter than the rows.
     private static int FirstOfData(List<Row> rows, int first, int width, string path)
     {
-        while (first > 0 && rows[first - 1].Fields is var row && row.Length >= width && row.Any(field => NumberText.IsNumber(field)))
+        while (first > 0 && IsData(rows[first - 1].Fields))
             first--;
 
         var above = rows[..first].Find(row => row.Fields.Length < width && row.Fields.Count(field => field.Length > 0) > 1);
         return above is null
             ? first
             : throw new TableException(RowFaults.Ragged(path, rows[first].Start.Line, width, above.Fields.Length)) { IsRagged = true };
+
+        bool IsData(byte[][] row) => row.Length >= width && row.Any(field => NumberText.IsNumber(field));
     }
 
     private static bool FillsAllButLast(byte[][] row, int width) =>
@@ -187,9 +190,9 @@ internal static partial class CsvDetection
             return ValueKind.Number;
         var text = Encoding.UTF8.GetString(field);
         var isTime = text.Contains(':') && TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out _);
-        return isTime || (DateText.Parse(text, true) ?? DateText.Parse(text, false)) is not null ? ValueKind.Date
-            : bool.TryParse(text, out _) ? ValueKind.Boolean
-            : ValueKind.Text;
+        if (isTime || (DateText.Parse(text, true) ?? DateText.Parse(text, false)) is not null)
+            return ValueKind.Date;
+        return bool.TryParse(text, out _) ? ValueKind.Boolean : ValueKind.Text;
     }
 
     private static string[] Names(byte[][] header, int width)

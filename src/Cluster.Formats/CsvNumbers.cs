@@ -37,8 +37,11 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
 
         text = text[first..(text.LastIndexOfAnyInRange('0', '9') + 1)];
         mark -= first;
-        return mark > 0 && mark < text.Length && (text[mark] == ',' || separator == ';')
-            && text.LastIndexOfAny('.', ',') == mark && IsGrouped(text, text[mark]);
+        if (mark <= 0 || mark >= text.Length)
+            return false;
+
+        var mayBeEitherMark = text[mark] == ',' || separator == ';';
+        return mayBeEitherMark && text.LastIndexOfAny('.', ',') == mark && IsGrouped(text, text[mark]);
     }
 
     /// <summary>Reads a number without a unit.</summary>
@@ -96,11 +99,10 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         var group = space >= 0 ? text[space] : point == ',' ? '.' : ',';
         var end = text.LastIndexOf(point);
         var whole = end < 0 ? text : text[..end];
-        if (text.Length > MaxNumberLength || (whole.Contains(group) && !IsGrouped(whole, group))
-            || (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point))))
-        {
+        if (text.Length > MaxNumberLength || (whole.Contains(group) && !IsGrouped(whole, group)))
             return false;
-        }
+        if (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point)))
+            return false;
 
         foreach (var letter in text)
         {

@@ -70,8 +70,12 @@ internal sealed partial class CsvTokenizer(
     public string Text(int index) => Encoding.UTF8.GetString(this[index]);
 
     /// <summary>Whether spaces were removed from a field without quotes.</summary>
-    public bool IsPadded(int index) => _fields[index] is var (start, length, _)
-        && ((start > 0 && _buffer[start - 1] == ' ') || (start + length < _length && _buffer[start + length] == ' '));
+    public bool IsPadded(int index)
+    {
+        var (start, length, _) = _fields[index];
+        var followsSpace = start > 0 && _buffer[start - 1] == ' ';
+        return followsSpace || (start + length < _length && _buffer[start + length] == ' ');
+    }
 
     /// <summary>Whether the row has a field for each column, and only empty ones beyond them.</summary>
     public bool Fits(int width)

@@ -59,7 +59,8 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         if (first < 0)
             return text.Length == 8 ? Valid(Number(text[..4]), Number(text[4..6]), Number(text[6..])) : null;
         var (mark, last) = (text[first], text.LastIndexOf(text[first]));
-        if (first == 0 || last == first || mark is not ('-' or '/' or '.') || !char.IsAsciiDigit(text[first + 1]))
+        var hasTwoMarks = first != 0 && last != first && mark is '-' or '/' or '.';
+        if (!hasTwoMarks || !char.IsAsciiDigit(text[first + 1]))
         {
             return char.IsAsciiDigit(text[^1]) && text.ContainsAny(Months)
                 && DateTime.TryParseExact(text, NamedMonths, CultureInfo.InvariantCulture, default, out var named) ? named : null;
@@ -70,9 +71,12 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         if (middleDigits > 2 || three < 0)
             return null;
         // 2024.1.2 and 1.2.10 are versions.
+        var lacksLeadingZeros = first == 4 ? text.Length < 10 : lastDigits == 2 && text.Length < 8;
+        if (mark == '.' && lacksLeadingZeros)
+            return null;
         if (first == 4)
-            return lastDigits > 2 || (mark == '.' && text.Length < 10) ? null : Valid(one, two, three);
-        if (first > 2 || lastDigits is not (2 or 4) || (mark == '.' && lastDigits == 2 && text.Length < 8))
+            return lastDigits > 2 ? null : Valid(one, two, three);
+        if (first > 2 || lastDigits is not (2 or 4))
             return null;
 
         var year = lastDigits == 2 ? CultureInfo.InvariantCulture.Calendar.ToFourDigitYear(three) : three;
@@ -83,7 +87,8 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         // 15/01/24 may also begin with its year.
         if (lastDigits == 2 && first == 2 && Valid(2000 + one, two, three) is not null)
             return null;
-        return asDay is null || asMonth is null || asDay == asMonth ? asDay ?? asMonth : null;
+        var isAmbiguous = asDay is not null && asMonth is not null && asDay != asMonth;
+        return isAmbiguous ? null : asDay ?? asMonth;
     }
 
     private static DateText? WithTime(DateTime day, ReadOnlySpan<char> text)
@@ -110,14 +115,17 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
             return null;
         var clock = day + time.ToTimeSpan();
         var utc = clock.Ticks - (offset?.Ticks ?? 0);
-        return offset?.Duration() > TimeSpan.FromHours(14) || utc < 0 || utc > DateTime.MaxValue.Ticks ? null : new(clock, offset, true);
+        var isOutOfRange = offset?.Duration() > TimeSpan.FromHours(14) || utc < 0 || utc > DateTime.MaxValue.Ticks;
+        return isOutOfRange ? null : new(clock, offset, true);
     }
 
     private static int Number(ReadOnlySpan<char> digits) =>
         int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
 
-    private static DateTime? Valid(int year, int month, int day) =>
-        year is >= 1 and <= 9999 && month is >= 1 and <= 12 && day >= 1 && day <= DateTime.DaysInMonth(year, month)
-            ? new DateTime(year, month, day)
-            : null;
+    private static DateTime? Valid(int year, int month, int day)
+    {
+        if (year is < 1 or > 9999 || month is < 1 or > 12)
+            return null;
+        return day >= 1 && day <= DateTime.DaysInMonth(year, month) ? new DateTime(year, month, day) : null;
+    }
 }

@@ -54,9 +54,13 @@ internal sealed partial class PathRules
     /// <summary>A share such as <c>\\localhost\C$</c> may be this machine's own drive.</summary>
     private static string OnDrive(string path) => OperatingSystem.IsWindows() ? DriveShare().Replace(path, "$1:") : path;
 
-    private static bool IsIn(string path, string folder) =>
-        path.StartsWith(folder, Comparison)
-        && (path.Length == folder.Length || path[folder.Length] == Path.DirectorySeparatorChar || Path.EndsInDirectorySeparator(folder));
+    private static bool IsIn(string path, string folder)
+    {
+        if (!path.StartsWith(folder, Comparison))
+            return false;
+
+        return path.Length == folder.Length || path[folder.Length] == Path.DirectorySeparatorChar || Path.EndsInDirectorySeparator(folder);
+    }
 
     /// <summary>Whether the first name of a relative path matches.</summary>
     private static bool Matches(string pattern, ReadOnlySpan<char> below)

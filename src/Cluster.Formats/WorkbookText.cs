@@ -183,7 +183,8 @@ internal sealed class WorkbookText : Stream
     private (int First, int Last) FilledColumns(bool any)
     {
         var (first, last) = (int.MaxValue, -1);
-        while (!(any ? last >= 0 : first == 0 && last == _reader.FieldCount - 1) && _reader.Read())
+        bool IsKnown() => any ? last >= 0 : first == 0 && last == _reader.FieldCount - 1;
+        while (!IsKnown() && _reader.Read())
         {
             for (var column = 0; column < _reader.FieldCount; column++)
             {

@@ -185,12 +185,17 @@ internal sealed class ServedOnnxModel : ServedModel
                 : label.ToString(CultureInfo.InvariantCulture);
         }
 
-        ModelPrediction Predicted(string? label, double[] score) => new()
+        ModelPrediction Predicted(string? label, double[] score)
         {
-            Label = label ?? (names.Count > 1 && names.Count == score.Length ? names[Array.IndexOf(score, score.Max())] : null),
-            Number = label is null && score.Length == 1 ? score[0] : null,
-            Scores = label is null && score.Length == 1 ? [] : score,
-        };
+            var scoresClasses = names.Count > 1 && names.Count == score.Length;
+            var isNumber = label is null && score.Length == 1;
+            return new()
+            {
+                Label = label ?? (scoresClasses ? names[Array.IndexOf(score, score.Max())] : null),
+                Number = isNumber ? score[0] : null,
+                Scores = isNumber ? [] : score,
+            };
+        }
     }
 
     private static double[][] Chunk(double[] values, int rows) =>
@@ -252,11 +257,8 @@ internal sealed class ServedOnnxModel : ServedModel
             throw new LearningFailedException($"Row {odd + 1} has {rows[odd].Count} values for '{name}'; the model takes {count}.");
         // A single dynamic dimension is inferred from the others.
         var known = input.Dimensions.Skip(_takesManyRows ? 1 : 0).Where(size => size >= 0).Aggregate(1, (product, size) => product * size);
-        int[] shape =
-        [
-            .. input.Dimensions.Select(
-                (size, place) => size >= 0 ? size : place == 0 && _takesManyRows ? rows.Length : count / Math.Max(1, known)),
-        ];
+        int DynamicSize(int place) => place == 0 && _takesManyRows ? rows.Length : count / Math.Max(1, known);
+        int[] shape = [.. input.Dimensions.Select((size, place) => size >= 0 ? size : DynamicSize(place))];
         return input.ElementDataType switch
         {
             TensorElementType.Float => Create(value => (float)Number(name, value)),

@@ -34,10 +34,8 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             {
                 // Null means that another client holds the lock, which would be misleading when the broker is failing.
                 var isSilent = Time.GetElapsedTime(began) >= locks.Options.AnswerTimeout;
-                return deadline.IsNow
-                    || (!isInLine && (isSilent || failure is not null || locks.Broker.Publisher.BlockedBecause is not null))
-                    ? throw Unreachable(failure)
-                    : null;
+                var isFailing = isSilent || failure is not null || locks.Broker.Publisher.BlockedBecause is not null;
+                return deadline.IsNow || (!isInLine && isFailing) ? throw Unreachable(failure) : null;
             }
             catch (ChannelClosedException e) when (e.InnerException is ClusterException wrong)
             {

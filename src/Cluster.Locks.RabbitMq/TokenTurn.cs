@@ -158,7 +158,8 @@ internal sealed class TokenTurn(Guid me)
 
     private TurnStep DeliverWhenHeld(TurnMessage message, ulong tag)
     {
-        if (message.Kind == TurnMessageKind.Token && message.Sender == me && message.Token == Token && message.Copy >= _copy)
+        var isOwnToken = message.Kind == TurnMessageKind.Token && message.Sender == me && message.Token == Token;
+        if (isOwnToken && message.Copy >= _copy)
         {
             _copies[message.Copy] = tag;
             return TurnStep.None;

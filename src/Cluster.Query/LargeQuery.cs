@@ -71,7 +71,8 @@ internal static class LargeQuery
     private static string? Key(WorkerRequest request, string text, InputFiles files)
     {
         var names = files.Tables.SelectMany(table => table.Files).Select(file => file.Name).ToList();
-        if (request.Output.Length > 0 || files.HasOtherTables || names.Count > MaxKnownFiles || files.Tables.Any(one => one.Groups is []))
+        var hasUnknownInputs = files.HasOtherTables || names.Count > MaxKnownFiles || files.Tables.Any(one => one.Groups is []);
+        if (request.Output.Length > 0 || hasUnknownInputs)
             return null;
         var versions = names.ConvertAll(FileVersion.Of);
         return versions.TrueForAll(version => version is { IsSettled: true })

@@ -25,9 +25,12 @@ internal sealed partial class LeaseClock : TimeProvider
     public override long TimestampFrequency => NanosecondsPerSecond;
 
     /// <summary>Returns the clock to use for leases. A custom time provider is returned unchanged.</summary>
-    public static TimeProvider For(TimeProvider time) =>
+    public static TimeProvider For(TimeProvider time)
+    {
         // On Windows, the system clock already includes suspended time.
-        time == System && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) ? Instance : time;
+        var omitsSuspendedTime = OperatingSystem.IsLinux() || OperatingSystem.IsMacOS();
+        return time == System && omitsSuspendedTime ? Instance : time;
+    }
 
     /// <summary>
     /// Returns the delay until the next expiry check, given the remaining lease time. Timers pause while the machine is suspended, so the

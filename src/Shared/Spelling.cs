@@ -49,7 +49,8 @@ internal static class Spelling
                     (_, 0) => i,
                     _ => Math.Min(Math.Min(steps[i - 1, j], steps[i, j - 1]) + 1, steps[i - 1, j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1)),
                 };
-                if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
+                var hasTwoLetters = i > 1 && j > 1;
+                if (hasTwoLetters && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
                     steps[i, j] = Math.Min(steps[i, j], steps[i - 2, j - 2] + 1);
             }
         }

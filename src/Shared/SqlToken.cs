@@ -42,12 +42,9 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
         var (depth, previous) = (0, default(SqlToken));
         foreach (var token in Read(text))
         {
-            if (previous.Text is null
-                ? !token.Is("WITH")
-                : depth == 0 && previous.Is(")") && !(token.Is(",") || token.Is("AS") || token.Is("USING")))
-            {
+            var followsDefinition = depth == 0 && previous.Is(")");
+            if (previous.Text is null ? !token.Is("WITH") : followsDefinition && !ContinuesWith(token))
                 return token;
-            }
 
             depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0;
             previous = token;
@@ -87,9 +84,12 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
     private static bool IsOfWord(char letter) =>
         char.IsAsciiLetterOrDigit(letter) || letter == '_' || !(char.IsAscii(letter) || char.IsWhiteSpace(letter));
 
+    private static bool ContinuesWith(SqlToken token) => token.Is(",") || token.Is("AS") || token.Is("USING");
+
     private static int EndOfWord(string text, int at, bool withDollars)
     {
-        while (at < text.Length && (IsOfWord(text[at]) || (withDollars && text[at] == '$')))
+        bool Continues(char letter) => IsOfWord(letter) || (withDollars && letter == '$');
+        while (at < text.Length && Continues(text[at]))
             at++;
 
         return at;

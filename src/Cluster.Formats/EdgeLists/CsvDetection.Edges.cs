@@ -21,7 +21,8 @@ internal static partial class CsvDetection
             .MaxBy(found => Clarity(found.Rows, settings));
         var isMixed = separator == '\t' && hasIntegers && words.TrueForAll(row => row.Fields.All(field => NumberText.IsNumber(field)))
             && rows.Exists(row => row.Fields.Take(2).Any(field => field.Contains((byte)' ')));
-        if (separator == ' ' || (separators.Length > 1 && (Width(rows) < 2 || isMixed)))
+        var fallsBackToBlanks = separators.Length > 1 && (Width(rows) < 2 || isMixed);
+        if (separator == ' ' || fallsBackToBlanks)
         {
             var warning = $"{path} is split at both spaces and tabs. If its IDs contain spaces, give tab as the separator (--separator).";
             dialect = dialect with { Warning = isMixed ? warning : null };

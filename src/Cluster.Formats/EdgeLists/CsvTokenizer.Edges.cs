@@ -20,11 +20,12 @@ internal sealed partial class CsvTokenizer
     {
         _fields.Clear();
         var place = SkipBlanks(_next);
-        if (syntax != RowSyntax.Blanks && HasMarker(place) && (SkipsAllComments || IsMarkerWord(place)))
+        if (syntax != RowSyntax.Blanks && BeginsComment(place))
         {
             var end = SkipLine(place);
             var line = _buffer.AsSpan(place..(end ?? place));
-            if (IsTag(line) || (line.Contains(separator) && (separator != ' ' || !SkipsAllComments)))
+            var spacesMayBeProse = separator == ' ' && SkipsAllComments;
+            if (IsTag(line) || (line.Contains(separator) && !spacesMayBeProse))
                 DoubtfulComment ??= Line;
 
             return end;
@@ -34,7 +35,7 @@ internal sealed partial class CsvTokenizer
             return Parse();
 
         while (place < _length && _buffer[place] is not ((byte)'\n' or (byte)'\r')
-            && !(Count >= 2 && SkipsAllComments && _buffer[place] == '#' && IsMarkerWord(place)))
+            && !(Count >= 2 && BeginsTrailingComment(place)))
         {
             if ((_buffer[place] == Quote ? ParseQuoted(place) : AddPlain(place)) is not { } after)
                 return null;
@@ -49,6 +50,10 @@ internal sealed partial class CsvTokenizer
 
     private bool IsMarkerWord(int place) =>
         _buffer.AsSpan(place.._length).TrimStart("#%"u8) is not [var next, ..] || next <= ' ' || next == separator;
+
+    private bool BeginsComment(int place) => HasMarker(place) && (SkipsAllComments || IsMarkerWord(place));
+
+    private bool BeginsTrailingComment(int place) => SkipsAllComments && _buffer[place] == '#' && IsMarkerWord(place);
 
     private int SkipBlanks(int place)
     {

@@ -55,7 +55,8 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
                 throw new ArithmeticException("The scores exceed 3e38, the limit of gradient boosting. Lower LearningRate.");
         }
         var number = grown.Count == 0 ? 0 : Iterations + 1;
-        var scoresTraining = !StopsEarly && (number == 0 || int.IsPow2(number) || number == settings.MaxIter);
+        var isReported = number == 0 || int.IsPow2(number) || number == settings.MaxIter;
+        var scoresTraining = !StopsEarly && isReported;
         var summary = (ShardSummary)await AskAsync(grown, null, scoresTraining).ConfigureAwait(false);
         return new([.. grown], summary.Largest, StopsEarly || scoresTraining ? summary.Loss.Mean(1) / summary.Weight.Mean(1) : null);
     }

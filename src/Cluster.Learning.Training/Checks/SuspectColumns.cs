@@ -49,7 +49,8 @@ internal sealed partial class SuspectColumns
             return false;
 
         var expectedRepeats = (double)values.Length * values.Length / (2 * (values.Max() - values.Min()));
-        return expectedRepeats >= 5 || values.Length >= 5000 || IdName().IsMatch(name) || values.SequenceEqual(values.Order());
+        var isUniqueByDesign = expectedRepeats >= 5 || values.Length >= 5000;
+        return isUniqueByDesign || IdName().IsMatch(name) || values.SequenceEqual(values.Order());
     }
 
     /// <summary>Whether a column is named like an ID or a postal code, and has many different integers.</summary>

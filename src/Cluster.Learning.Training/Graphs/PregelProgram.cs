@@ -18,7 +18,9 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
     public sealed override Inbox? Deliver(EdgeBlock block, Frontier senders)
     {
         var (from, active, count) = (block.From, senders.Vertices, 0);
-        if (from.Length == 0 || (active is not null && (active[^1] < from[0] || active[0] > from[^1])))
+        if (from.Length == 0)
+            return null;
+        if (active is not null && (active[^1] < from[0] || active[0] > from[^1]))
             return null;
         var ranks = active?.Length > vertices / 256 ? SenderRanks.Of(active, vertices) : null;
         var messages = ArrayPool<T>.Shared.Rent(block.Count);

@@ -59,7 +59,8 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
         var losses = new LossDerivatives(Problem, Math.Min(Group, block.Rows), WithCurvature);
         var curvature = WithCurvature ? new CurvatureSums(Problem, 1) : null;
         var byRow = new double[block.Sparse is null ? 0 : block.Rows * functions];
-        foreach (var (start, rows) in Sample > 1 || WithCurvature || functions > 1 ? block.Groups(Sample) : block.Groups(size: Group))
+        var isSimple = Sample <= 1 && !WithCurvature && functions <= 1;
+        foreach (var (start, rows) in isSimple ? block.Groups(size: Group) : block.Groups(Sample))
         {
             for (var k = 0; k < functions; k++)
                 losses.Values[k].AsSpan(0, rows).Fill(Dense[k][^1]);

@@ -111,7 +111,9 @@ internal sealed record NewtonPass(
         var missing = double.IsFinite(Size) ? size * Math.Min(1, size / Size) : size;
         var isSlow = isFlat && size > Size / 4;
         // Steps that stop shrinking are rounding noise if they are tiny or if more precision did not help.
-        if (missing <= 1e-13 || (isSlow && (size < 1e-11 || (Precision == 3 && (size < 1e-9 || -next.Slope <= Negligible)))))
+        var hasUsedAllPrecision = Precision == 3 && (size < 1e-9 || -next.Slope <= Negligible);
+        var isNoise = isSlow && (size < 1e-11 || hasUsedAllPrecision);
+        if (missing <= 1e-13 || isNoise)
             return new Trained<LinearClassifier>(Problem.ToModel(next.Trial()));
         return isSlow ? next with { Precision = Math.Min(3, Precision + 1) } : next;
     }

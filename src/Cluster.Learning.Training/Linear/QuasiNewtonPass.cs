@@ -23,8 +23,12 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
     public override Pass<LinearClassifier> ForSilos => this with { Search = null };
 
     /// <inheritdoc/>
-    public override StepNote Note =>
-        !Problem.IsWide ? StepNote.Append : Problem.Coefficients <= 50_000 || Number % 10 == 0 ? StepNote.Replace : StepNote.Skip;
+    public override StepNote Note => Problem switch
+    {
+        { IsWide: false } => StepNote.Append,
+        { Coefficients: <= 50_000 } => StepNote.Replace,
+        _ => Number % 10 == 0 ? StepNote.Replace : StepNote.Skip,
+    };
 
     private LinearProblem Problem => Losses.Problem;
 
@@ -52,7 +56,8 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
 
         // The objective is convex. If it is clearly rising at the trial point, the step has overshot the minimum.
         var (before, after) = (Lanes.Dot(line.Gradient, line.Step), Lanes.Dot(gradient, line.Step));
-        if (before < 0 && after > 0 && (after > -0.9 * before || loss > line.Loss * (1 + 1e-9)))
+        var hasPassedMinimum = before < 0 && after > 0;
+        if (hasPassedMinimum && (after > -0.9 * before || loss > line.Loss * (1 + 1e-9)))
         {
             var shorter = new double[trial.Length];
             Lanes.AddScaled(line.Step, Math.Clamp(before / (before - after), 0.1, 0.5), shorter);

@@ -179,8 +179,9 @@ internal sealed class CollectionForm(Type element, Func<object, object> toArray,
         if (!type.IsGenericType)
             return null;
         var (definition, arguments) = (type.GetGenericTypeDefinition(), type.GetGenericArguments());
+        var isSequence = definition == typeof(List<>) || definition == typeof(HashSet<>) || definition == typeof(ImmutableList<>);
         var element = definition == typeof(Dictionary<,>) ? typeof(KeyValuePair<,>).MakeGenericType(arguments)
-            : definition == typeof(List<>) || definition == typeof(HashSet<>) || definition == typeof(ImmutableList<>) ? arguments[0]
+            : isSequence ? arguments[0]
             : null;
         if (element is null)
             return null;

@@ -68,9 +68,13 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
 
     /// <summary>Resolves a type name found in packed data.</summary>
     /// <exception cref="InvalidDataException">It does not exist, or may not be packed.</exception>
-    internal Type Find(string name) => (Algorithms.GetType(name) ?? host.GetType(name) ?? Formats.GetType(name)) is { } type && Allows(type)
-        ? type
-        : throw new InvalidDataException($"The packed data names an unknown or disallowed type: {name}.");
+    internal Type Find(string name)
+    {
+        var type = Algorithms.GetType(name) ?? host.GetType(name) ?? Formats.GetType(name);
+        return type is not null && Allows(type)
+            ? type
+            : throw new InvalidDataException($"The packed data names an unknown or disallowed type: {name}.");
+    }
 
     private FieldInfo[] FindFields(Type type)
     {

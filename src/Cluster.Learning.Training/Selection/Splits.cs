@@ -112,10 +112,16 @@ internal static class Splits
         return (train, test.Value);
     }
 
-    private static int Size(int rows, double size, Func<double, double> round, string name) =>
-        !(size > 0) || (size >= 1 && (size != Math.Floor(size) || size > rows))
-            ? throw new ArgumentOutOfRangeException(name, size, $"Give a share between 0 and 1, or an integer count of rows up to {rows}.")
-            : (int)(size < 1 ? round(size * rows) : size);
+    private static int Size(int rows, double size, Func<double, double> round, string name)
+    {
+        if (size is > 0 and < 1)
+            return (int)round(size * rows);
+
+        var isCount = size >= 1 && size == Math.Floor(size) && size <= rows;
+        return isCount
+            ? (int)size
+            : throw new ArgumentOutOfRangeException(name, size, $"Give a share between 0 and 1, or an integer count of rows up to {rows}.");
+    }
 
     private static RowSplit Shuffled(MersenneTwister random, int rows, int train, int test)
     {

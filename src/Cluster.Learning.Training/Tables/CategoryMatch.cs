@@ -20,8 +20,13 @@ internal sealed partial class CategoryMatch
     }
 
     /// <summary>The index of the category, or -1.</summary>
-    public int IndexOf(string text) =>
-        _exact.TryGetValue(text, out var index) || (Meaning(text) is { } meaning && _meant.TryGetValue(meaning, out index)) ? index : -1;
+    public int IndexOf(string text)
+    {
+        if (_exact.TryGetValue(text, out var index))
+            return index;
+
+        return Meaning(text) is { } meaning && _meant.TryGetValue(meaning, out index) ? index : -1;
+    }
 
     /// <summary>The usual other spellings that match a category, for a runtime that compares strings exactly.</summary>
     public IEnumerable<string> OtherSpellings() => _meant.Where(meant => meant.Value >= 0)

@@ -157,11 +157,13 @@ internal sealed class SourceColumns
         for (var file = 0; file < _files.Count; file++)
         {
             var survey = _surveys[file][column];
-            if (example is not null && (example == survey.NoNumber || example == survey.OtherUnit || example == survey.WithUnit))
+            var hasExample = example == survey.NoNumber || example == survey.OtherUnit || example == survey.WithUnit;
+            if (example is not null && hasExample)
                 return (new Doubt(kind, example.Line, example.Value), _files[file].Path);
 
             // An ambiguous format does not matter if the column is text anyway.
-            if (example is null && _forms[file][column].Doubt is { } doubt && (all.NoNumber is null || all.Dates > all.Texts))
+            var isText = all.NoNumber is not null && all.Dates <= all.Texts;
+            if (example is null && _forms[file][column].Doubt is { } doubt && !isText)
                 return (doubt, _files[file].Path);
         }
         return null;

@@ -64,7 +64,13 @@ internal sealed record Vocabulary(TermRules Rules, string[] Terms, double[] Idf)
     }
 
     /// <summary>The weight of a term that occurs in a text, before its inverse document frequency applies.</summary>
-    public double Frequency(int count) => count == 1 || Rules.Binary ? 1 : Rules.SublinearTf ? Logarithm.Natural(count) + 1 : count;
+    public double Frequency(int count)
+    {
+        if (count == 1 || Rules.Binary)
+            return 1;
+
+        return Rules.SublinearTf ? Logarithm.Natural(count) + 1 : count;
+    }
 
     private void Normalize(Span<double> row)
     {

@@ -72,7 +72,8 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             if (option?.Name == Silos)
                 (value, values[Scaling]) = Range(option, value);
 
-            values[option?.Name ?? name] = Checked(option, name, value ?? (isSwitch ? "true" : ""));
+            value ??= isSwitch ? "true" : "";
+            values[option?.Name ?? name] = Checked(option, name, value);
         }
 
         return new AppHostArguments(ToOptions(values), values, IsOn(values, "help"));
@@ -112,14 +113,18 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             Checked(option, option.Name, max), CultureInfo.InvariantCulture) ? (min, value)
         : throw new AppHostArgumentException($"--{option.Name} {value} has the smaller number last. Use --{option.Name} {max}..{min}.");
 
-    private static string Checked(AppHostOption? option, string name, string value) =>
-        string.IsNullOrWhiteSpace(value)
-            ? throw new AppHostArgumentException($"--{name} needs a value: --{name} {option?.Value ?? "VALUE"}.")
-        : option is { Value: null } && !bool.TryParse(value, out _)
-            ? throw new AppHostArgumentException($"--{name} is a switch; it takes true, false or no value. Got '{value}'.")
-        : option is { Greatest: { } greatest } && !(int.TryParse(value, out var number) && number >= 1 && number <= greatest)
-            ? throw new AppHostArgumentException($"--{name} must be a number from 1 to {greatest}. Got '{value}'.")
-        : value;
+    private static string Checked(AppHostOption? option, string name, string value)
+    {
+        if (string.IsNullOrWhiteSpace(value))
+            throw new AppHostArgumentException($"--{name} needs a value: --{name} {option?.Value ?? "VALUE"}.");
+        if (option is { Value: null } && !bool.TryParse(value, out _))
+            throw new AppHostArgumentException($"--{name} is a switch; it takes true, false or no value. Got '{value}'.");
+        if (option is not { Greatest: { } greatest })
+            return value;
+
+        var isInRange = int.TryParse(value, out var number) && number >= 1 && number <= greatest;
+        return isInRange ? value : throw new AppHostArgumentException($"--{name} must be a number from 1 to {greatest}. Got '{value}'.");
+    }
 
     private static AppHostOptions ToOptions(Dictionary<string, string?> values)
     {

@@ -62,7 +62,8 @@ public sealed class ControlClient : IDisposable
     public static ControlInfo? FindIn(string dataFolder)
     {
         var file = Path.Combine(dataFolder, FileName);
-        return File.Exists(file) && Read(file) is { } info && info.IsRunning() ? info : null;
+        var info = File.Exists(file) ? Read(file) : null;
+        return info is not null && info.IsRunning() ? info : null;
     }
 
     /// <summary>Lists all resources in the AppHost's order, with replicas sorted by number.</summary>

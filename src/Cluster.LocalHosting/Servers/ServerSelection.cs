@@ -29,7 +29,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     /// <exception cref="CannotStartException">Containers were requested, but the folder uses other stores.</exception>
     public bool SelectContainers()
     {
-        var asksForAnother = options.Embedded || options.Servers || options.Garnet || Given(Redis) is not null;
+        var namesAnotherKind = options.Embedded || options.Servers || options.Garnet;
+        var asksForAnother = namesAnotherKind || Given(Redis) is not null;
         if (!options.Containers && (_stores.Of(Redis)?.Kind != StoreKind.Container || asksForAnother))
             return false;
 

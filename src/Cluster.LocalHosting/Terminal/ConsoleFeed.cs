@@ -101,7 +101,8 @@ internal sealed class ConsoleFeed : IAsyncDisposable
             var changed = _application.Changed;
             var statuses = _application.Statuses;
             var hasFailed = statuses.Any(s => s.State == ResourceState.FailedToStart);
-            if (statuses.Count > 0 && statuses.All(s => IsSettled(s) || (hasFailed && s.State == ResourceState.Waiting)))
+            bool IsStuck(ResourceStatus status) => hasFailed && status.State == ResourceState.Waiting;
+            if (statuses.Count > 0 && statuses.All(s => IsSettled(s) || IsStuck(s)))
                 return statuses;
 
             await changed.WaitAsync(_stop.Token);

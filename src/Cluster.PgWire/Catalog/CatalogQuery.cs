@@ -17,8 +17,12 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
         var tokens = Token.Of(statement.Text).ToList();
         var takesFunctions = statement.Keyword == "select" && !tokens.Exists(token => token.Text == "from");
         return Enumerable.Range(0, tokens.Count).Any(at => tokens[at] is { IsString: false, Value: var name }
-            && (IsSchema(tokens, at) || IsOfSession(tokens, at) || (takesFunctions && IsFunction(name, tokens.At(at + 1)))
-                || (name.StartsWith("pg_", StringComparison.Ordinal) && (CatalogDefinitions.Has(name) || IsRelationCall(name)))));
+            && (IsSchema(tokens, at) || IsOfSession(tokens, at) || NamesCatalogObject(name, at)));
+
+        bool NamesCatalogObject(string name, int at) => (takesFunctions && IsFunction(name, tokens.At(at + 1))) || IsRelation(name);
+
+        static bool IsRelation(string name) =>
+            name.StartsWith("pg_", StringComparison.Ordinal) && (CatalogDefinitions.Has(name) || IsRelationCall(name));
     }
 
     /// <summary>Corrects the columns of a query of the catalog. asyncpg would look up the type integer[] without end.</summary>
@@ -124,7 +128,8 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
             }
             else if (isPostgres)
             {
-                term = term == "/" ? "//" : term == "desc" && previous != "as" && tokens.At(_at) != "nulls" ? "desc nulls first" : term;
+                var lacksNullOrder = term == "desc" && previous != "as" && tokens.At(_at) != "nulls";
+                term = term == "/" ? "//" : lacksNullOrder ? "desc nulls first" : term;
             }
 
             terms.Add(space + term);
@@ -158,8 +163,7 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
             : tokens.At(_at) == "(" ? ""
             : ReadName();
         function = IsFunction(term, tokens.At(_at)) && tokens.At(_at - 2) != "as" ? term : null;
-        var isCall = tokens.At(_at) == "(" && (term is "" or "cast" || function is not null
-            || (char.IsLetter(term[0]) && tokens[_at - 1].End == tokens[_at].Start && term is not ("select" or "from" or "like")));
+        var isCall = tokens.At(_at) == "(" && (term is "" or "cast" || function is not null || IsNameBeforeParenthesis(term));
         List<string> inner = [];
         if (isCall)
         {
@@ -193,15 +197,22 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
         return term;
     }
 
+    /// <summary>Whether the term that was just read is a name with no space between it and the next token.</summary>
+    private bool IsNameBeforeParenthesis(string term) =>
+        char.IsLetter(term[0]) && tokens[_at - 1].End == tokens[_at].Start && term is not ("select" or "from" or "like");
+
     /// <summary>Reads a token or a qualified name, without the schema of a name that is defined here.</summary>
     private string ReadName()
     {
-        _at += tokens[_at].Value == Translator.Database && tokens.At(_at + 1) == "." && IsSchema(tokens, _at + 2) ? 2 : 0;
+        if (tokens[_at].Value == Translator.Database && tokens.At(_at + 1) == "." && IsSchema(tokens, _at + 2))
+            _at += 2;
+
         if (IsSchema(tokens, _at))
         {
             var (schema, member) = (tokens[_at].Value, tokens[_at + 2].Value);
             _used.Add($"{schema}.{member}");
-            _at += schema == "pg_catalog" || CatalogDefinitions.Has($"{schema}.{member}") || CatalogDefinitions.Has($"{member}()") ? 2 : 0;
+            if (schema == "pg_catalog" || CatalogDefinitions.Has($"{schema}.{member}") || CatalogDefinitions.Has($"{member}()"))
+                _at += 2;
         }
 
         var first = tokens[_at++];

@@ -67,12 +67,23 @@ internal sealed class CopyCommand
     /// <summary>Formats a row of the text or CSV format.</summary>
     public string Line(IEnumerable<string?> fields) => string.Join(Delimiter, fields.Select(Field)) + "\n";
 
-    private string Field(string? text) => text is null ? Null
-        : IsCsv ? text == Null || text == @"\." || text.AsSpan().ContainsAny([Delimiter, '"', '\r', '\n']) ? Term.Identifier(text) : text
-        : !text.AsSpan().ContainsAny(Delimiter, '\\') && !text.AsSpan().ContainsAnyInRange('\b', '\r') ? text
-        : string.Concat(text.Select(letter => letter is >= '\b' and <= '\r' ? $@"\{"btnvfr"[letter - '\b']}"
-            : letter == Delimiter || letter == '\\' ? $@"\{letter}"
-            : $"{letter}"));
+    private string Field(string? text) => text is null ? Null : IsCsv ? CsvField(text) : TextField(text);
+
+    private string CsvField(string text)
+    {
+        var needsQuotes = text == Null || text == @"\." || text.AsSpan().ContainsAny([Delimiter, '"', '\r', '\n']);
+        return needsQuotes ? Term.Identifier(text) : text;
+    }
+
+    private string TextField(string text)
+    {
+        var needsEscapes = text.AsSpan().ContainsAny(Delimiter, '\\') || text.AsSpan().ContainsAnyInRange('\b', '\r');
+        return needsEscapes ? string.Concat(text.Select(Escaped)) : text;
+    }
+
+    private string Escaped(char letter) => letter is >= '\b' and <= '\r' ? $@"\{"btnvfr"[letter - '\b']}"
+        : letter == Delimiter || letter == '\\' ? $@"\{letter}"
+        : $"{letter}";
 
     private void ReadOption(DialectReader reader)
     {

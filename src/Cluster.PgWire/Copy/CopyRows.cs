@@ -74,7 +74,8 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
         {
             CheckSize(0);
             var next = data.ReadByte();
-            if (isQuoted || isEscaped || !(next is -1 or '\r' or '\n' || next == copy.Delimiter))
+            var isSeparator = next is -1 or '\r' or '\n' || next == copy.Delimiter;
+            if (isQuoted || isEscaped || !isSeparator)
             {
                 (isQuoted, isEscaped) = copy.IsCsv ? (isQuoted ^ (next == '"'), false) : (false, !isEscaped && next == '\\');
                 _field.Write([next >= 0 ? (byte)next : throw Malformed("The data ends within quotes or an escape.")]);
@@ -88,7 +89,8 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
             if (raw == @"\." && row.Count == 0 && next != copy.Delimiter)
                 return null;
 
-            row.Add(raw == copy.Null ? null : raw.Contains(copy.IsCsv ? '"' : '\\') ? Decode(_field.WrittenSpan) : raw);
+            var escape = copy.IsCsv ? '"' : '\\';
+            row.Add(raw == copy.Null ? null : raw.Contains(escape) ? Decode(_field.WrittenSpan) : raw);
             _field.ResetWrittenCount();
             if (next != copy.Delimiter)
                 return row;

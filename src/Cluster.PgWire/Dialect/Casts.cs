@@ -55,12 +55,13 @@ internal static class Casts
         var converted = values.Select(value => Implicit(value, type)).ToList();
         var scale = converted.Max(value => value.Scale);
         var isPadded = converted.Exists(value => value.IsPadded || (value.Scale != scale && !value.IsNull));
+        var keepsSpelling = isPadded && type == PgType.Numeric;
         return (type.Element ?? type) != PgType.Numeric ? converted : converted.ConvertAll(value =>
             Native(value with { Scale = scale }, type) with
             {
                 Scale = scale,
                 IsPadded = isPadded,
-                Spelling = isPadded && type == PgType.Numeric ? value.Spelling ?? Numerics.TextOf(value) : null,
+                Spelling = keepsSpelling ? value.Spelling ?? Numerics.TextOf(value) : null,
             });
     }
 

@@ -65,7 +65,9 @@ internal sealed partial class DialectReader
     public string TableName()
     {
         var name = Name();
-        name = name == Translator.Database && Peek(1) is "public" or "\"public\"" && Take(".") ? Name() : name;
+        if (name == Translator.Database && Peek(1) is "public" or "\"public\"" && Take("."))
+            name = Name();
+
         return name == "public" && Take(".") ? Name() : name;
     }
 
@@ -108,9 +110,10 @@ internal sealed partial class DialectReader
     public string SkipTo(params string[] words)
     {
         var start = Index;
+        bool SeesKeyword() => words.Contains(Next) && Peek(-1) is not ("distinct" or "as" or ".");
         for (var depth = 0; Next is not ""; Position++)
         {
-            if (depth == 0 && (Next == ")" || (words.Contains(Next) && Peek(-1) is not ("distinct" or "as" or "."))))
+            if (depth == 0 && (Next == ")" || SeesKeyword()))
                 break;
 
             depth += Next == "(" ? 1 : Next == ")" ? -1 : 0;
@@ -123,8 +126,12 @@ internal sealed partial class DialectReader
         SqlState.SyntaxError,
         Next is "" ? "The statement ends too early." : $"The syntax at {Next} is wrong or not supported. {Translator.Advice}");
 
-    private static bool IsName(string token) => token is ['"', _, .., '"']
-        || (token is [var first, ..] && (char.IsLetter(first) || first == '_') && !token.Contains('\'', StringComparison.Ordinal));
+    private static bool IsName(string token) => token switch
+    {
+        ['"', _, .., '"'] => true,
+        [var first, ..] => (char.IsLetter(first) || first == '_') && !token.Contains('\'', StringComparison.Ordinal),
+        _ => false,
+    };
 
     /// <summary>An operator ends with a sign only if it has a character that standard SQL lacks.</summary>
     [GeneratedRegex(@"\G(([0-9]+\.?[0-9]*|\.[0-9]+)([eE][-+]?[0-9]+)?|(?=[-+*/<>=]{0,8}[~!@#%^&|`?])((?!--|/\*)[-+*/<>=~!@#%^&|`?])+"

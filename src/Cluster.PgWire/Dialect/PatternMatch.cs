@@ -119,8 +119,12 @@ internal sealed class PatternMatch
 
             // As in (www\.)?[^/]+, where leaving the group out cannot lengthen the match.
             var isCovered = max == 1 && once.Shape.HasOneLength && once.Shape.Characters.All(set => (set & (~rest.Run | BeyondAscii)) == 0);
-            var isDecided = min == max || (isTail && (isCharacter || isCovered)) || once.Shape.Then(after).Outlasts(rest);
-            return isDecided && !hasInnerGroup && once.IsClear(after, isTail && max == 1);
+            var isLongestBest = isTail && (isCharacter || isCovered);
+            var isDecided = min == max || isLongestBest || once.Shape.Then(after).Outlasts(rest);
+            if (!isDecided || hasInnerGroup)
+                return false;
+
+            return once.IsClear(after, isTail && max == 1);
         });
     }
 

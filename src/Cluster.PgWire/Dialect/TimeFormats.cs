@@ -20,7 +20,9 @@ internal static partial class TimeFormats
         var parts = Parts(format);
         var fields = parts.Select(part => part.Field).Where(field => field is not "").ToList();
         var (year, units) = (parts.FindIndex(part => part.Field is "YYYY" or "YY"), fields.SelectMany(UnitsOf).ToList());
-        if (year < 0 || units.Distinct().Count() < units.Count || (fields.Contains("TZM") && !fields.Contains("TZH")))
+        var hasConflict = units.Distinct().Count() < units.Count;
+        var lacksZoneHour = fields.Contains("TZM") && !fields.Contains("TZH");
+        if (year < 0 || hasConflict || lacksZoneHour)
             throw Translator.Refusal($"the format {format}, which lacks a year or TZH, or has fields that conflict");
 
         // The text may end anywhere after the year, and may continue after the format's end.

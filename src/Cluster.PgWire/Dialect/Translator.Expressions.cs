@@ -96,7 +96,9 @@ internal sealed partial class Translator
                     _reader.InParentheses(() => SeesQuery ? Compare("=", left, "ANY") : Operators.In(left, _reader.List(Expression))),
                     negates);
             default:
-                symbol = symbol is "like" or "ilike" ? $"{(negates ? "!" : "")}~~{(symbol == "like" ? "" : "*")}" : symbol;
+                if (symbol is "like" or "ilike")
+                    symbol = $"{(negates ? "!" : "")}~~{(symbol == "like" ? "" : "*")}";
+
                 if (_reader.TakeAny("any", "some", "all") is { } quantifier)
                 {
                     return _reader.InParentheses(() => SeesQuery && rank == Rank.Comparison

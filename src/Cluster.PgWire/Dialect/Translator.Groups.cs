@@ -6,11 +6,14 @@ namespace Cluster.PgWire;
 internal sealed partial class Translator
 {
     /// <summary>Whether a list of keys in parentheses begins here, and not an expression.</summary>
-    private bool SeesKeys => _reader.Next == "(" && !SeesQuery && (_reader.Peek(1) == ")" || ReadAt(_reader.Position + 1, () =>
+    private bool SeesKeys => _reader.Next == "(" && !SeesQuery && OpensList();
+
+    /// <summary>Whether the parentheses that follow are empty, or hold several items.</summary>
+    private bool OpensList() => _reader.Peek(1) == ")" || ReadAt(_reader.Position + 1, () =>
     {
         _reader.SkipTo(",", "[");
         return _reader.Next == ",";
-    }));
+    });
 
     private string GroupBy(List<Term> items)
     {

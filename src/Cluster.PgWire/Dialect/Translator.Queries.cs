@@ -143,7 +143,8 @@ internal sealed partial class Translator
     private List<Term> Item()
     {
         var dots = Enumerable.Range(0, 3).TakeWhile(i => _reader.Peek((2 * i) + 1) == ".").Count();
-        var table = dots == 0 || _reader.Peek(2 * dots) != "*" ? null : dots == 1 ? _reader.Name() : _reader.TableName();
+        var isQualifiedStar = dots > 0 && _reader.Peek(2 * dots) == "*";
+        var table = !isQualifiedStar ? null : dots == 1 ? _reader.Name() : _reader.TableName();
         if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
         {
             return _scope.Visible(table).Select(_scope.Grouped).Select(Counted).ToList() is [_, ..] all
@@ -208,8 +209,8 @@ internal sealed partial class Translator
         var limits = "";
         while (_reader.TakeAny("limit", "offset", "fetch") is { } word)
         {
-            var count = word == "fetch" && _reader.TakeAny("first", "next") is not null && _reader.Next is "row" or "rows" ? "1"
-                : _reader.TakeAny("all") ?? Count();
+            var fetchesOneRow = word == "fetch" && _reader.TakeAny("first", "next") is not null && _reader.Next is "row" or "rows";
+            var count = fetchesOneRow ? "1" : _reader.TakeAny("all") ?? Count();
             _ = _reader.TakeAny("row", "rows");
             limits += $" {(word != "fetch" ? word : _reader.Take("only") ? "limit" : throw _reader.Unexpected())} {count}";
         }

@@ -8,9 +8,11 @@ internal sealed partial class Translator
     {
         var column = PgColumn.Of(name, duckType);
         var value = new Term($"{table}.{Term.Identifier(name)}", column.Type) { Column = column }.Named(name);
-        return column.Modifier > 0 ? value with { Scale = (ushort)column.Modifier - 4 }
-            : column.Type.DuckName == duckType || column.Type == PgType.Json || duckType == "TIMESTAMP_NS" ? value
-            : value with { Sql = $"CAST({value.Sql} AS {value.DuckType})" };
+        if (column.Modifier > 0)
+            return value with { Scale = (ushort)column.Modifier - 4 };
+
+        var needsNoCast = column.Type.DuckName == duckType || column.Type == PgType.Json || duckType == "TIMESTAMP_NS";
+        return needsNoCast ? value : value with { Sql = $"CAST({value.Sql} AS {value.DuckType})" };
     }
 
     private static List<Term> Renamed(List<Term> columns, List<string> names) => names.Count <= columns.Count

@@ -103,16 +103,19 @@ internal sealed partial class Translator
         _scope.GroupedIntervals = grouped.Count > 0 && SeesAggregate(name) ? [] : grouped;
         _reader.Expect("(");
         var isDistinct = _reader.TakeAny("distinct", "all") == "distinct";
-        var arguments = (name == "count" && _reader.Take("*")) || _reader.Next == ")" ? [] : Arguments(ref name);
+        var countsRows = name == "count" && _reader.Take("*");
+        var arguments = countsRows || _reader.Next == ")" ? [] : Arguments(ref name);
         arguments = name == "count" ? arguments.ConvertAll(Intervals.Key) : arguments;
 
         // PostgreSQL removes duplicates by sorting.
-        var order = _reader.Next != "order" && isDistinct && name is "array_agg" or "string_agg" && arguments is [{ IsConstant: false }, ..]
+        var collectsDistinct = isDistinct && name is "array_agg" or "string_agg" && arguments is [{ IsConstant: false }, ..];
+        var order = _reader.Next != "order" && collectsDistinct
             ? $" ORDER BY {arguments[0].Sql}"
             : OrderBy(Key);
         _reader.Expect(")");
         var isOrderedSet = name is "percentile_cont" or "percentile_disc" or "mode";
-        if (isOrderedSet != _reader.Take("within", "group") || (isOrderedSet && (isDistinct || order is not "")))
+        var hasModifiers = isDistinct || order is not "";
+        if (isOrderedSet != _reader.Take("within", "group") || (isOrderedSet && hasModifiers))
             throw new PgException(SqlState.WrongKind, "WITHIN GROUP (ORDER BY ...) goes with percentile_cont, percentile_disc and mode.");
 
         order = isOrderedSet ? _reader.InParentheses(() => WithinGroup(arguments)) : order;

@@ -62,9 +62,12 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
         (_rows, Columns) = (result.Rows.GetEnumerator(), expected ?? result.Columns);
 
         // An expression with a parameter is named after the value, and a NULL value can change its type.
-        bool Fits(int i) =>
-            (expected[i].Name == result.Columns[i].Name || (parameters.Count > 0 && IsExpression(expected[i].Name)))
-            && (expected[i].Type == result.Columns[i].Type || (result.Content is not null && result.Rows.All(row => row[i] is null)));
+        bool Fits(int i) => HasSameName(i) && HasSameType(i);
+
+        bool HasSameName(int i) => expected[i].Name == result.Columns[i].Name || (parameters.Count > 0 && IsExpression(expected[i].Name));
+
+        bool HasSameType(int i) =>
+            expected[i].Type == result.Columns[i].Type || (result.Content is not null && result.Rows.All(row => row[i] is null));
 
         static bool IsExpression(string name) => name == "NULL" || name.AsSpan().ContainsAny("('$");
     }

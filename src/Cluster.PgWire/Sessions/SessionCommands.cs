@@ -149,11 +149,17 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     };
 
     /// <summary>Validates transaction modes. Returns whether they specify read-only, or null if they specify no access mode.</summary>
-    private static bool? ReadModes(string[] words) => Modes().IsMatch(string.Join(' ', words))
-        ? words.Contains("only") ? true : words.Contains("write") ? false : null
-        : throw new PgException(
-            SqlState.NotSupported,
-            $"The transaction mode '{string.Join(' ', words)}' is not supported. Use READ COMMITTED or REPEATABLE READ.");
+    private static bool? ReadModes(string[] words)
+    {
+        var modes = string.Join(' ', words);
+        if (!Modes().IsMatch(modes))
+        {
+            throw new PgException(
+                SqlState.NotSupported, $"The transaction mode '{modes}' is not supported. Use READ COMMITTED or REPEATABLE READ.");
+        }
+
+        return words.Contains("only") ? true : words.Contains("write") ? false : null;
+    }
 
     private void Begin(string[] modes)
     {

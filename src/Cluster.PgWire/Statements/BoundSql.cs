@@ -90,8 +90,8 @@ internal sealed partial class BoundSql
         var last = at + (isArray ? 4 : 2);
         var isCall = (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1), tokens.At(last + 1)) is ("cast", "(", "as", ")");
         var isCast = isCall || (tokens.At(at + 1) == "::" && tokens.At(last + 1) is not ("(" or "["));
-        type = !isCast || parameter.Text is null || tokens.At(at + 2) is not ("numeric" or "decimal") ? null
-            : isArray ? PgType.Numeric.ToArray() : PgType.Numeric;
+        var castsToNumeric = isCast && parameter.Text is not null && tokens.At(at + 2) is "numeric" or "decimal";
+        type = !castsToNumeric ? null : isArray ? PgType.Numeric.ToArray() : PgType.Numeric;
         return type is null ? (at, at) : isCall ? (at - 2, last + 1) : (at, last);
     }
 

@@ -135,11 +135,10 @@ internal static partial class UntypedParameters
         foreach (var (at, open) in uses)
         {
             var (before, after, outside) = (tokens.At(at - 1), tokens.At(at + 1), tokens.At(open - 1));
-            if (before == "from" || (before, after) is ("when", "then") || after is "in" or "not" || outside == "nullif"
-                || (before is "(" or "," && outside is "=" or "(" or ","))
-            {
+            var isComparedByKeyword = before == "from" || (before, after) is ("when", "then") || after is "in" or "not";
+            var isInRow = before is "(" or "," && outside is "=" or "(" or ",";
+            if (isComparedByKeyword || outside == "nullif" || isInRow)
                 return null;
-            }
 
             if (outside == "in" && before is "(" or ",")
             {

@@ -181,8 +181,10 @@ internal static partial class CsvTable
         // With semicolon separators, 1.000 may be a thousand. Postal codes sorted by state may have leading zeros only in later rows.
         var survey = file.Saved.Surveys[index];
         var asText = survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';' || survey.HasFixedWidth;
-        return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null
-            : column.Typed is not null ? ColumnReading.NumberText(table)
+        if (!form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text))
+            return null;
+
+        return column.Typed is not null ? ColumnReading.NumberText(table)
             : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
             : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, asText)
             : ColumnReading.Plain(type);

@@ -60,9 +60,10 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
         if (_quote is { } quote && position - LookBackBytes - 1 is var from && from > _last)
         {
             var before = new byte[LookBackBytes];
+            bool CanEndQuotedText(byte letter) => letter != '\n' && letter != quote && letter != csv!.Delimiter;
             for (var at = RandomAccess.Read(file.SafeFileHandle, before, from) - 1; at > 0; at--)
             {
-                if (before[at] == quote && before[at - 1] is not (byte)'\n' and var letter && letter != quote && letter != csv!.Delimiter)
+                if (before[at] == quote && CanEndQuotedText(before[at - 1]))
                 {
                     (file.Position, _index, _count, _place) = (from + at, 0, 0, Place.Quoted);
                     break;

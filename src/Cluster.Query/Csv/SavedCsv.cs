@@ -212,7 +212,8 @@ internal sealed class SavedCsv
         }
 
         // In a table of one column, an empty line is a missing value.
-        IsUntidy |= (hasGaps || (IsWhole && row.End > end)) && Surveys.Length > 1;
+        var hasEmptyLines = hasGaps || (IsWhole && row.End > end);
+        IsUntidy |= hasEmptyLines && Surveys.Length > 1;
         var last = IsWhole ? (IsTotals: totals is not null, IsEmptyRow: false) : LastRow(Path, Dialect.Separator);
         IsUntidy |= last.IsEmptyRow;
         if (last.IsTotals)
@@ -254,7 +255,8 @@ internal sealed class SavedCsv
                 PaddedLines.TryAdd(column, row.Line);
 
             Surveys[column].See(isMarker ? [] : field, row.Line);
-            isTotals ??= field.IsEmpty ? null : !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);
+            if (isTotals is null && !field.IsEmpty)
+                isTotals = !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);
         }
 
         return isTotals == true;

@@ -19,7 +19,8 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
     /// <exception cref="TableException">A row does not fit the table in any dialect.</exception>
     public static SniffedCsv? Of(DuckDBConnection database, SavedCsv file, bool isWhole)
     {
-        if ((file.Fault is not null || (file.HasOtherQuotes && !file.IsUntidy)) && InOtherDialect(database, file, isWhole) is { } other)
+        var mayHaveOtherDialect = file.Fault is not null || (file.HasOtherQuotes && !file.IsUntidy);
+        if (mayHaveOtherDialect && InOtherDialect(database, file, isWhole) is { } other)
             return other;
 
         if (file.Fault is { } fault)
@@ -61,12 +62,13 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
     {
         var sniffed = Sniff(database, file.Path, "");
         var hasOtherQuotes = sniffed?.Lines is { Quote: '\'' } or { Escape: '\\' };
-        if (sniffed is null || sniffed.Lines.Delimiter != file.Dialect.Separator || sniffed.Lines.Skip > file.TitleLines
-            || !(hasOtherQuotes || (file.Fault is not null && sniffed.Lines.Comment is not null))
-            || (file.Fault is null && sniffed.Columns.Count != file.Surveys.Length))
-        {
+        if (sniffed is null || sniffed.Lines.Delimiter != file.Dialect.Separator || sniffed.Lines.Skip > file.TitleLines)
             return null;
-        }
+
+        var commentsExplainFault = file.Fault is not null && sniffed.Lines.Comment is not null;
+        var hasOtherWidth = file.Fault is null && sniffed.Columns.Count != file.Surveys.Length;
+        if (!(hasOtherQuotes || commentsExplainFault) || hasOtherWidth)
+            return null;
 
         var surveys = sniffed.Columns.Select(_ => new ColumnSurvey()).ToArray();
         var rows = 0L;

@@ -54,9 +54,12 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
 
     /// <summary>The paths that DuckDB opens itself, given the tables that <see cref="QueryTables"/> reads in its place.</summary>
     public IEnumerable<string> PathsLeftToDuckDb(QueryTables tables) => uses.Sources.SelectMany(source =>
-        Text(source["function"], "function_name") is { } function
-            ? tables.Groups.ContainsKey($"{function}@{source["query_location"]}") ? [] : Paths(source) ?? []
-            : Text(source, "table_name") is { } name && !tables.Groups.ContainsKey(name) ? [name] : []);
+    {
+        if (Text(source["function"], "function_name") is { } function)
+            return tables.Groups.ContainsKey($"{function}@{source["query_location"]}") ? [] : Paths(source) ?? [];
+
+        return Text(source, "table_name") is { } name && !tables.Groups.ContainsKey(name) ? [name] : [];
+    });
 
     /// <summary>The paths of the calls that read files with options, which DuckDB lists by itself.</summary>
     public IEnumerable<string> UnlistedPaths() => uses.Sources

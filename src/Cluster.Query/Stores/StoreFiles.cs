@@ -78,9 +78,8 @@ internal static class StoreFiles
     /// <summary>Fetches files without some columns. See <see cref="FileFetch.Without"/>.</summary>
     public static void Fetch(IEnumerable<string> files, string[]? without)
     {
-        var missing = files.Distinct()
-            .Where(file => Inputs.Files.ContainsKey(file) && !(IsWhole.TryGetValue(file, out var isWhole) && (isWhole || without is null)))
-            .ToArray();
+        bool IsFetched(string file) => IsWhole.TryGetValue(file, out var isWhole) && (isWhole || without is null);
+        var missing = files.Distinct().Where(file => Inputs.Files.ContainsKey(file) && !IsFetched(file)).ToArray();
         Array.ForEach(missing, file => IsWhole[file] = without is []);
         var request = new FileFetch(missing, without);
         if (missing.Length > 0 && _askSilo!(new WorkerFrame(WorkerFrameKind.Fetch, JsonSerializer.SerializeToUtf8Bytes(request)))

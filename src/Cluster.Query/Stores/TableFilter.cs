@@ -37,15 +37,28 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         }
 
         var alias = Text(table, "alias") is { Length: > 0 } given ? given : Text(table, "table_name")!;
-        var filter = IsUnchanged(node) && node.Parent is JsonObject query && query["from_table"] == node && IsUnchanged(query)
-            && query["where_clause"] is { } where ? new TableFilter(alias, [.. Joins(node)], valueOf).Read(where, 0) : null;
+        var filter = IsUnchanged(node) && WhereOf(node) is { } where
+            ? new TableFilter(alias, [.. Joins(node)], valueOf).Read(where, 0)
+            : null;
 
-        // In these joins, a row that fails ON has no effect.
-        return IsUnchanged(table) && table.Parent is JsonObject own && Text(own, "ref_type") == "REGULAR" && own["condition"] is { } on
-            && (Text(own, "join_type"), own["right"] == table) is ("INNER", _) or ("ANTI", true)
+        return IsUnchanged(table) && table.Parent is JsonObject own && FilteringCondition(own, table) is { } on
             ? new(FilterKind.And, Parts: [filter ?? Unknown, new TableFilter(alias, [.. Joins(own)], valueOf).Read(on, 0)])
             : filter;
     }
+
+    private static JsonNode? WhereOf(JsonObject from)
+    {
+        if (from.Parent is not JsonObject query || query["from_table"] != from)
+            return null;
+
+        return IsUnchanged(query) ? query["where_clause"] : null;
+    }
+
+    /// <summary>The ON of a join in which a row of the table that fails it has no effect; otherwise null.</summary>
+    private static JsonNode? FilteringCondition(JsonObject join, JsonObject table) =>
+        Text(join, "ref_type") == "REGULAR" && (Text(join, "join_type"), join["right"] == table) is ("INNER", _) or ("ANTI", true)
+            ? join["condition"]
+            : null;
 
     private static bool IsUnchanged(JsonObject node) => node["sample"] is null && node["column_name_alias"] is not JsonArray { Count: > 0 };
 

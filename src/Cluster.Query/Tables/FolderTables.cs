@@ -37,7 +37,8 @@ internal static partial class FolderTables
         foreach (var path in paths)
         {
             var stored = StoreFiles.List(path);
-            var found = stored ?? (IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : []);
+            var needsListing = IsGlob(path) || path.StartsWith('~');
+            var found = stored ?? (needsListing ? List(database, path) : Existing(path));
             if (stored is null && InAnyCase(database, path) is { } all && all.Count > found.Count)
                 (found, areAsNamed) = (all, false);
 
@@ -46,10 +47,13 @@ internal static partial class FolderTables
 
             var data = Data(path, found);
             files.AddRange(data.Length > 0 ? data : throw new QueryException($"{path} matches no data, only {DataFiles.LeftOut}."));
-            areAsNamed &= data.Length == found.Count && (stored is null || (paths.Count == 1 && !IsGlob(path)));
+            var isOnlyFile = paths.Count == 1 && !IsGlob(path);
+            areAsNamed &= data.Length == found.Count && (stored is null || isOnlyFile);
         }
 
         return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed);
+
+        static IReadOnlyList<string> Existing(string path) => File.Exists(path) ? [path] : [];
     }
 
     /// <summary>

@@ -115,7 +115,10 @@ internal sealed class InputFiles
         }
 
         var reader = Readers.GetValueOrDefault(FolderTables.FunctionFor(name) ?? "");
-        return reader is null && groups is null ? null : new TableFiles(reader ?? "", [name], Sizes([name])) { Groups = groups };
+        if (reader is null && groups is null)
+            return null;
+
+        return new TableFiles(reader ?? "", [name], Sizes([name])) { Groups = groups };
     }
 
     private TableFiles? Read(JsonObject table)

@@ -24,7 +24,8 @@ internal static partial class JsonTable
         var columns = Columns(database, files, function, isWhole, out var mixed)
             .ConvertAll(column => column with { Type = typed.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
         var (partitions, hive) = TableReading.Partitions(database, files, typed);
-        var format = function == "read_ndjson" || (files is [var only] && HasLines(only)) ? "newline_delimited" : "auto";
+        var isDelimited = function == "read_ndjson" || (files is [var only] && HasLines(only));
+        var format = isDelimited ? "newline_delimited" : "auto";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
         var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(Database.Identifier(column.First.Name))
             .Where(leaf => IsConverted(leaf.Leaf)).Select(leaf => (column.First.Name, leaf.Leaf, leaf.Values))).ToList();
@@ -161,7 +162,8 @@ internal static partial class JsonTable
         try
         {
             var reader = new Utf8JsonReader(first);
-            return reader.Read() && reader.TokenType == JsonTokenType.StartObject && reader.TrySkip() && !reader.Read();
+            var beginsObject = reader.Read() && reader.TokenType == JsonTokenType.StartObject;
+            return beginsObject && reader.TrySkip() && !reader.Read();
         }
         catch (JsonException)
         {

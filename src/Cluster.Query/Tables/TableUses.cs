@@ -221,7 +221,8 @@ internal sealed partial class TableUses
             string?[] parts = [Text(node, "catalog_name"), Text(node, "schema_name"), Text(node, "table_name")];
             var name = string.Join('.', parts.Where(part => part is { Length: > 0 }));
             var stem = Path.GetFileName(name).Split('.')[0];
-            var isDerived = Text(node, "alias") == "" && Path.HasExtension(name) && !FolderTables.IsGlob(name) && stem.Length > 0;
+            var isFile = Path.HasExtension(name) && !FolderTables.IsGlob(name);
+            var isDerived = Text(node, "alias") == "" && isFile && stem.Length > 0;
             _tables.Add(new TableUse(place, name) { Alias = isDerived && Names(stem) ? stem : null, IsQualified = name != parts[2] });
         }
         else if (Text(node, "type") == "TABLE_FUNCTION" && Text(node, "with_ordinality") != "WITH_ORDINALITY"

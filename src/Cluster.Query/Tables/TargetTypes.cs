@@ -28,7 +28,9 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var readsTables = uses.Sources.Any(node => !IsTextFile(node) && !query.Defined.Contains(Text(node, "table_name")));
         var namesTypes = uses.HasCast || request.DecimalColumns.Count > 0;
         var hasTargets = targets is not null || readsTables || namesTypes;
-        if (request.IsTree || query.Tree is null || !hasTargets || !(hidesTables || uses.Sources.Any(IsTextFile)))
+        if (request.IsTree || query.Tree is null || !hasTargets)
+            return null;
+        if (!hidesTables && !uses.Sources.Any(IsTextFile))
             return null;
 
         var flow = new ColumnFlow(
@@ -154,7 +156,9 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
                 + $"{fault} Insert it into a table before you compute with it, "
                 + "or give its type to read_csv (types) or read_json (columns).";
             tables.Warn(warning);
-            Refusal ??= part.IsTextKey && changesTable ? $"{warning} To compare values, cast the table's column." : null;
+            if (part.IsTextKey && changesTable)
+                Refusal ??= $"{warning} To compare values, cast the table's column.";
+
             foreach (var peer in part.Peers.Where(peer => peer is { ExactTarget: not null, NeedsInferredType: false }))
                 peer.NeedsInferredType = _mustChooseAgain = true;
         }

@@ -39,7 +39,8 @@ internal sealed partial class FailoverFilter(
 
         // An application that configures its own Orleans client expects Orleans' exceptions from its calls.
         var isIdempotent = CallSafety.IsIdempotent(request);
-        if (context.TargetId.IsSystemTarget() || (_isGuest && !isIdempotent && !OwnCalls.Includes(request)))
+        var expectsOrleansErrors = _isGuest && !isIdempotent;
+        if (context.TargetId.IsSystemTarget() || (expectsOrleansErrors && !OwnCalls.Includes(request)))
             return _own.Invoke(context);
 
         var call = new Call(context, request, _own.DeadlineOf(request), connections.DisconnectedMark, time.GetTimestamp());

@@ -19,8 +19,13 @@ internal sealed class OwnCalls(TimeSpan callTimeout, TimeSpan responseTimeout) :
         static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     /// <summary>The time limit of a call. It cannot exceed Orleans' response timeout, which applies to every call.</summary>
-    public TimeSpan DeadlineOf(IInvokable request) =>
-        request.GetDefaultResponseTimeout() ?? (callTimeout < responseTimeout && Includes(request) ? callTimeout : responseTimeout);
+    public TimeSpan DeadlineOf(IInvokable request)
+    {
+        if (request.GetDefaultResponseTimeout() is { } declared)
+            return declared;
+
+        return callTimeout < responseTimeout && Includes(request) ? callTimeout : responseTimeout;
+    }
 
     /// <summary>Throws <see cref="TimeoutException"/> at the deadline unless a debugger is attached, as Orleans does.</summary>
     public Task Invoke(IOutgoingGrainCallContext context)

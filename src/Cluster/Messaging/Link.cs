@@ -251,7 +251,8 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         lock (_gate)
         {
             var bytes = LengthBytes + HeaderBytes + body.Length;
-            if (_isClosed || body.Length > MaxFrameBytes - HeaderBytes || (_waitingBytes > 0 && _waitingBytes + bytes > MaxWaitingBytes))
+            var isFull = _waitingBytes > 0 && _waitingBytes + bytes > MaxWaitingBytes;
+            if (_isClosed || body.Length > MaxFrameBytes - HeaderBytes || isFull)
                 return false;
             if (_waiting.Length - _waitingBytes < bytes)
                 Array.Resize(ref _waiting, Math.Max(_waiting.Length * 2, _waitingBytes + bytes));

@@ -61,7 +61,8 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     {
         if (earlier > this)
             return this == None ? null : throw new ArgumentException($"Version {earlier} is later than {this}.", nameof(earlier));
-        return IsStrong && earlier.IsStrong && (Time, Writer) == (earlier.Time, earlier.Writer) ? Step - earlier.Step : null;
+        var areOfOneSeries = IsStrong && earlier.IsStrong && (Time, Writer) == (earlier.Time, earlier.Writer);
+        return areOfOneSeries ? Step - earlier.Step : null;
     }
 
     /// <summary>Parses the string form of a version.</summary>

@@ -114,7 +114,8 @@ public sealed partial class ClusterSagas
         // A saga's state may have changed since its shard responded.
         List<SagaStatus> sagas = [.. statuses.Where(filter.Matches)];
         total -= statuses.Length - sagas.Count;
-        if (endedSince is not null && filter.Text is { } id && SagaNames.IsId(id) && !listed.Exists(entry => entry.Id == id)
+        bool IsUnlistedId(string text) => SagaNames.IsId(text) && !listed.Exists(entry => entry.Id == text);
+        if (endedSince is not null && filter.Text is { } id && IsUnlistedId(id)
             && await _grains.GetGrain<ISagaGrain>(id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken)
                 .ConfigureAwait(false) is { } unlisted
             && filter.Matches(unlisted))

@@ -36,8 +36,14 @@ public sealed record SagaFilter
     internal bool MatchesText(string id) => string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase);
 
     internal bool Matches(string id, string kind, DateTimeOffset startedAt) =>
-        MatchesText(id) && (Kind is null || kind == Kind)
-            && (From is null || startedAt >= From) && (To is null || startedAt < To);
+        MatchesText(id) && MatchesKind(kind) && MatchesStart(startedAt);
 
-    internal bool Matches(SagaState state, bool needsAttention) => (State is null || state == State) && (needsAttention || !NeedsAttention);
+    internal bool Matches(SagaState state, bool needsAttention) => MatchesState(state) && (needsAttention || !NeedsAttention);
+
+    private bool MatchesKind(string kind) => Kind is null || kind == Kind;
+
+    // A comparison with null is false, so a missing bound excludes nothing.
+    private bool MatchesStart(DateTimeOffset startedAt) => !(startedAt < From || startedAt >= To);
+
+    private bool MatchesState(SagaState state) => State is null || state == State;
 }

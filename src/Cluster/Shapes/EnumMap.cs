@@ -35,7 +35,9 @@ internal sealed class EnumMap
             }
         }
 
-        Loss ??= _hasMoved && from.IsFlags != to.IsFlags ? "an enum has other numbers, and is [Flags] in only one of the builds" : null;
+        if (_hasMoved && from.IsFlags != to.IsFlags)
+            Loss ??= "an enum has other numbers, and is [Flags] in only one of the builds";
+
         Change ??= Loss;
     }
 
@@ -94,7 +96,8 @@ internal sealed class EnumMap
         if (_isFlags && !IsFlag(number))
             return Translate(number & -number) | Translate(number & (number - 1));
 
-        return _hasMoved && _named.Contains(number) && !(_isFlags && number == 0)
+        var isNoFlag = _isFlags && number == 0;
+        return _hasMoved && _named.Contains(number) && !isNoFlag
             ? throw new InvalidCastException($"the enum value {number} has no name, and means a member in another build.")
             : number;
     }

@@ -55,12 +55,15 @@ internal static class LostChange
 
     private static bool CanChange(Type type, HashSet<Type> seen)
     {
-        if (type.IsPrimitive || type.IsEnum || type == typeof(string) || !seen.Add(type))
+        var isImmutable = type.IsPrimitive || type.IsEnum || type == typeof(string);
+        if (isImmutable || !seen.Add(type))
             return false;
 
         return type.Namespace == "System.Collections.Immutable"
             ? type.GenericTypeArguments.Any(MayChange)
-            : type.IsArray || FieldsOf(type).Any(field => !(field.IsInitOnly || type.IsValueType) || MayChange(field.FieldType));
+            : type.IsArray || FieldsOf(type).Any(field => IsAssignable(field) || MayChange(field.FieldType));
+
+        bool IsAssignable(FieldInfo field) => !field.IsInitOnly && !type.IsValueType;
 
         bool MayChange(Type declared) => !declared.IsSealed || CanChange(declared, seen);
     }

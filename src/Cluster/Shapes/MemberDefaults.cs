@@ -12,7 +12,9 @@ internal static class MemberDefaults
     public static bool TryGet(Type? owner, MemberInfo? member, out object? value)
     {
         value = null;
-        if (owner is null || member is null || !TypeShapes.IsUsers(owner) || member.IsDefined(typeof(RequiredMemberAttribute)))
+        if (owner is null || member is null)
+            return false;
+        if (!TypeShapes.IsUsers(owner) || member.IsDefined(typeof(RequiredMemberAttribute)))
             return false;
 
         var type = RecordShape.TypeOf(member);
@@ -98,8 +100,8 @@ internal static class MemberDefaults
             if (usesArgument && Sets(operand, member))
                 return true;
 
-            usesArgument = code != OpCodes.Stfld
-                && (usesArgument || (code != OpCodes.Ldarg_0 && code.Name!.StartsWith("ldarg", StringComparison.Ordinal)));
+            var loadsArgument = code != OpCodes.Ldarg_0 && code.Name!.StartsWith("ldarg", StringComparison.Ordinal);
+            usesArgument = code != OpCodes.Stfld && (usesArgument || loadsArgument);
         }
 
         return false;

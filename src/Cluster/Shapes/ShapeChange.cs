@@ -58,9 +58,14 @@ internal sealed class ShapeChange
         var (olds, news) = (Stored.PartsOf(stored).ToList(), Own.PartsOf(own).ToList());
         matches = _matches[(stored, own)] = [];
         Pair((old, next) => old.Name == next.Name && old.Key == next.Key);
-        Pair((old, next) => old.Name is not null && (old.Name == next.Name || old.Name == next.Member?.Name) && !IsReplaced(old, next));
-        Pair((old, next) => old.Key == next.Key && (old.Name is null || next.Name is null || IsRenamed(old, next)));
+        Pair((old, next) => HasSameName(old, next) && !IsReplaced(old, next));
+        Pair((old, next) => old.Key == next.Key && (LacksName(old, next) || IsRenamed(old, next)));
         return matches;
+
+        static bool HasSameName(ShapePart old, ShapePart next) =>
+            old.Name is not null && (old.Name == next.Name || old.Name == next.Member?.Name);
+
+        static bool LacksName(ShapePart old, ShapePart next) => old.Name is null || next.Name is null;
 
         // A parameter's position is no sign of a rename: a new parameter takes the position of the last one if that was removed.
         bool IsRenamed(ShapePart old, ShapePart next) => HasId(old)
@@ -128,12 +133,10 @@ internal sealed class ShapeChange
                 : $"{what} had {old.Detail} serialized classes in its hierarchy and has {next.Detail} here";
         }
 
-        if (isRow
-            ? couldBeNull != mayBeNull || (path.Length == 0 && old.Key != next.Key)
-            : couldBeNull && !mayBeNull && path.Length > 0 && !SimpleTypes.IsSimple(old.Kind))
-        {
+        var differsInNull = couldBeNull != mayBeNull || (path.Length == 0 && old.Key != next.Key);
+        var memberLosesNull = couldBeNull && !mayBeNull && path.Length > 0;
+        if (isRow ? differsInNull : memberLosesNull && !SimpleTypes.IsSimple(old.Kind))
             return $"{what} can be null in only one of the two builds";
-        }
 
         if (old.Values is not null && next.Values is not null)
         {
@@ -147,7 +150,9 @@ internal sealed class ShapeChange
         if (isRow && !mayBeNull && Own.PartsOf(own).Count() > Stored.PartsOf(stored).Count())
             return $"{what} is a struct and has the new member {Own.Parts[Added(stored, own).First()].Name}";
 
-        Carried ??= old.HasParameters is { } had && next.HasParameters == !had ? $"{what} changed between class and record" : null;
+        if (old.HasParameters is { } had && next.HasParameters == !had)
+            Carried ??= $"{what} changed between class and record";
+
         return !SimpleTypes.IsSimple(old.Kind) && _compared.Add((stored, own)) ? CompareParts(stored, own, path) : null;
     }
 
@@ -159,7 +164,9 @@ internal sealed class ShapeChange
             var place = PathOf(path, Stored.Parts[stored], old);
             if (Match(stored, own).TryGetValue(index, out var next))
             {
-                Carried ??= old.Key != Own.Parts[next].Key || old.IsAdded ? $"member {place} has moved" : null;
+                if (old.Key != Own.Parts[next].Key || old.IsAdded)
+                    Carried ??= $"member {place} has moved";
+
                 if (Compare(index, next, place) is { } inner)
                     return inner;
             }

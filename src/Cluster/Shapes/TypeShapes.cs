@@ -66,7 +66,8 @@ internal static class TypeShapes
         });
 
         // A simple type's name follows from its kind, but an enum's does not.
-        var name = parts[0].Kind == ValueKind.Other || !SimpleTypes.IsSimple(parts[0].Kind) || root.IsEnum ? NameOf(root) : "";
+        var needsName = parts[0].Kind == ValueKind.Other || !SimpleTypes.IsSimple(parts[0].Kind) || root.IsEnum;
+        var name = needsName ? NameOf(root) : "";
         return new KnownShape(new TypeShape(name.Length <= MaxNameLength ? name : name[..MaxNameLength], parts));
     }
 

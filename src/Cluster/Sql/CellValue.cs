@@ -6,14 +6,17 @@ namespace Cluster.Sql;
 /// <summary>Converts a cell value to the type that the caller requests, or throws if the value does not fit.</summary>
 internal static class CellValue
 {
+    private static readonly HashSet<Type> OtherPlainTypes =
+    [
+        typeof(string), typeof(decimal), typeof(BigInteger), typeof(Guid),
+        typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
+    ];
+
     /// <summary>Returns whether a type maps to a single value instead of a row.</summary>
     public static bool IsPlain(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
-        return type.IsPrimitive || type.IsEnum || type.IsArray || type == typeof(string) || type == typeof(decimal)
-            || type == typeof(BigInteger) || type == typeof(Guid)
-            || type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateOnly) || type == typeof(TimeOnly)
-            || type == typeof(TimeSpan);
+        return type is { IsPrimitive: true } or { IsEnum: true } or { IsArray: true } || OtherPlainTypes.Contains(type);
     }
 
     /// <exception cref="InvalidCastException">The value does not fit.</exception>
@@ -88,8 +91,12 @@ internal static class CellValue
     private static bool IsNumber(Type type) =>
         type == typeof(BigInteger) || Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
 
-    private static Type? ElementType(Type type) =>
-        type.IsArray ? type.GetElementType() : type.IsGenericType && type.GetGenericArguments() is [var element] ? element : null;
+    private static Type? ElementType(Type type) => type switch
+    {
+        { IsArray: true } => type.GetElementType(),
+        { IsGenericType: true } when type.GetGenericArguments() is [var element] => element,
+        _ => null,
+    };
 
     private static object Array(List<object?> list, Type element, Type target)
     {

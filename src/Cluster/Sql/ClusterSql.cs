@@ -266,11 +266,12 @@ public sealed class ClusterSql
     private static async Task<SqlAnswer?> WholeAsync(
         ISqlQueryGrain grain, long number, SqlAnswer answer, Lazy<Stream>? file, CancellationToken cancellationToken)
     {
-        if (answer.Table is not { } first
-            || (answer.Bytes <= first.Length && (file is null || (first.Length <= 1 << 20 && !file.IsValueCreated))))
-        {
+        if (answer.Table is not { } first)
             return answer;
-        }
+
+        var staysInMemory = file is null || (first.Length <= 1 << 20 && !file.IsValueCreated);
+        if (answer.Bytes <= first.Length && staysInMemory)
+            return answer;
 
         var table = new byte[file is null ? answer.Bytes : 0];
         var target = file?.Value ?? new MemoryStream(table);

@@ -50,7 +50,10 @@ internal static class WindowsFiles
             throw Failure(source);
 
         // Only NTFS and ReFS, since Windows 10, can replace a file that is open.
-        if ((overwrite && TryRename(RenameInfoEx, ReplaceIfExists | EvenIfOpen)) || TryRename(RenameInfo, overwrite ? ReplaceIfExists : 0))
+        if (overwrite && TryRename(RenameInfoEx, ReplaceIfExists | EvenIfOpen))
+            return true;
+
+        if (TryRename(RenameInfo, overwrite ? ReplaceIfExists : 0))
             return true;
 
         return !overwrite && Marshal.GetHRForLastWin32Error() == AlreadyExists ? false : throw Failure(target);

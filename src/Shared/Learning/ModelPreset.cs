@@ -41,8 +41,11 @@ internal static class ModelPreset
     };
 
     /// <summary>The model to train if the user names none. Linear models learn more from free text than forests do.</summary>
-    public static string Default(TableSchema schema, string target, bool isClass) =>
-        !schema.Columns.Any(column => column.IsFreeText && column.Name != target) ? "forest" : isClass ? "logistic" : "ridge";
+    public static string Default(TableSchema schema, string target, bool isClass)
+    {
+        var hasFreeText = schema.Columns.Any(column => column.IsFreeText && column.Name != target);
+        return !hasFreeText ? "forest" : isClass ? "logistic" : "ridge";
+    }
 
     /// <summary>Creates the named estimator.</summary>
     /// <param name="name">One of <see cref="Names"/>.</param>
@@ -51,7 +54,8 @@ internal static class ModelPreset
     public static Estimator Estimator(string name, bool isClass, uint state)
     {
         var model = Models.Single(model => model.Name == name);
-        var estimator = (isClass ? model.Classifier ?? model.Regressor : model.Regressor ?? model.Classifier)! with { };
+        var (fitting, other) = isClass ? (model.Classifier, model.Regressor) : (model.Regressor, model.Classifier);
+        var estimator = (fitting ?? other)! with { };
         estimator.GetType().GetProperty("RandomState")?.SetValue(estimator, state);
         return estimator;
     }

@@ -123,9 +123,9 @@ internal sealed partial class ColumnFlow
 
         foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
         {
-            var takesType = other.IsDeclared && flow is { Route: < Route.CastToText, Column.Parts: [] }
-                && flow.Column.IsMoreExact(other.Type) && (!isOrder || FileColumn.AsDecimal(other.Type) is not null);
-            if (takesType)
+            var canTakeType = other.IsDeclared && flow is { Route: < Route.CastToText, Column.Parts: [] }
+                && flow.Column.IsMoreExact(other.Type);
+            if (canTakeType && (!isOrder || FileColumn.AsDecimal(other.Type) is not null))
             {
                 flow.Column.IsKey = true;
                 _compared.Add((flow, other.Type));
@@ -137,8 +137,10 @@ internal sealed partial class ColumnFlow
             var isCast = flow.AsksForText;
             var isText = other.Type == FileColumn.Text;
             var isPlainQuery = targetOf is null && !isCast;
-            if (isOrder || meansValue || flow.Route == Route.Computed || flow.Column.Parts.Length > 0
-                || (!isText && (isPlainQuery || flow.Place is not null)))
+            var isComposed = flow.Route == Route.Computed || flow.Column.Parts.Length > 0;
+            var comparesValues = isOrder || meansValue;
+            var keepsOwnType = !isText && (isPlainQuery || flow.Place is not null);
+            if (comparesValues || isComposed || keepsOwnType)
             {
                 Compute(flow);
                 continue;

@@ -40,8 +40,9 @@ internal sealed partial class ColumnFlow(
         foreach (var (index, value) in Query(query, new Scope([], null), ignoresOrder: targetOf is not null).Index())
         {
             var target = targetOf?.Invoke(value.Name ?? "", index);
+            bool IsDecimal() => DecimalColumns.Contains($"#{index}") || DecimalColumns.Contains(FileColumn.Normalize(value.Name ?? ""));
             if (value.Type == "DOUBLE" && Array.TrueForAll(value.Flows, flow => flow is { Route: <= Route.Combined, Column.IsKey: false })
-                && (DecimalColumns.Contains($"#{index}") || DecimalColumns.Contains(FileColumn.Normalize(value.Name ?? ""))))
+                && IsDecimal())
             {
                 target = "DECIMAL(38,18)";
                 Array.ForEach(value.Flows, flow => flow.Column.FillsDecimal = true);
@@ -196,7 +197,8 @@ internal sealed partial class ColumnFlow(
             }
 
             // Columns of two files get the same target from here on.
-            if (comparesRows && targetOf is not null && left[place].IsFromFiles && value.IsFromFiles)
+            var areFromFiles = left[place].IsFromFiles && value.IsFromFiles;
+            if (comparesRows && targetOf is not null && areFromFiles)
                 NotePeers(left[place], value);
             else if (comparesRows)
                 Match(left[place], value);
@@ -277,7 +279,8 @@ internal sealed partial class ColumnFlow(
     {
         var table = Text(star, "relation_name");
         var columns = scope.Columns.FindAll(column => table == "" ? !column.IsHidden : column.IsIn(table));
-        if (columns.Count == 0 || star["expr"] is not null || Text(star, "alias") != "" || columns.Exists(column => column.Name is null))
+        var isPlainStar = star["expr"] is null && Text(star, "alias") == "";
+        if (columns.Count == 0 || !isPlainStar || columns.Exists(column => column.Name is null))
             return Unknown();
 
         return

@@ -62,7 +62,9 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     public string? ExactTarget => Targets.Contains(Text) && IsMoreExact(Text) ? Text : Targets.FirstOrDefault(IsMoreExact);
 
     /// <summary>Whether the query keeps its meaning with the target's type, apart from <see cref="Computations"/>.</summary>
-    public bool CanTakeTarget => !NeedsInferredType && (HasOneTarget || IsTextKey) && (Parts.Length == 0 || (!IsPart && !IsTakenApart));
+    public bool CanTakeTarget => !NeedsInferredType && (HasOneTarget || IsTextKey) && IsUsedWhole;
+
+    private bool IsUsedWhole => Parts.Length == 0 || (!IsPart && !IsTakenApart);
 
     /// <summary>Whether the query selects a field or an element of it.</summary>
     public bool IsTakenApart { get; set; }

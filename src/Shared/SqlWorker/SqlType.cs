@@ -49,8 +49,12 @@ internal sealed class SqlType
     public bool IsStoredAsText => Text is "TIME" or "UUID" or "JSON";
 
     /// <summary>Whether a type is this one, or occurs within it.</summary>
-    public bool Has(string type) =>
-        Text == type || Array.Exists(_children, child => child.Has(type) || (_nesting == Nesting.Map && child._name == type));
+    public bool Has(string type)
+    {
+        return Text == type || Array.Exists(_children, child => child.Has(type) || IsKeyOf(child));
+
+        bool IsKeyOf(SqlType child) => _nesting == Nesting.Map && child._name == type;
+    }
 
     /// <summary>The innermost types, each with an expression for the list of its values in <paramref name="value"/>.</summary>
     public IEnumerable<(SqlType Leaf, string Values)> Leaves(string value) => _nesting switch

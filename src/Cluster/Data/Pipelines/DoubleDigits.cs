@@ -89,7 +89,8 @@ internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, l
         if (shift > 0)
         {
             var half = (size - ((BigInteger)mantissa << shift)).CompareTo(BigInteger.One << (shift - 1));
-            mantissa += half > 0 || (half == 0 && (mantissa & 1) == 1) ? 1UL : 0;
+            var roundsUp = half > 0 || (half == 0 && (mantissa & 1) == 1);
+            mantissa += roundsUp ? 1UL : 0;
         }
 
         return sum.Sign * Math.ScaleB(mantissa, shift - LeastPower);

@@ -141,7 +141,8 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
         var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number && (_members is null || pair.Value != 0));
         var hasAllItems = _agreed is null || (call < _agreed.Length / sizeof(ulong) && (!hashes.AreNeeded
             || BinaryPrimitives.ReadUInt64BigEndian(_agreed.AsSpan(call * sizeof(ulong))) == hashes.Of(aggregate, function) + (ulong)pick));
-        _isRefused |= !hasAllItems || (pairs.Count == 0 && !mayLack && _members is null);
+        var lacksValue = pairs.Count == 0 && !mayLack && _members is null;
+        _isRefused |= !hasAllItems || lacksValue;
         ThrowIfRefused();
         return pairs;
     }

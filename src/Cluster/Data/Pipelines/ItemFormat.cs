@@ -187,13 +187,20 @@ internal sealed class CsvLine(bool escapeFormulas)
 
     /// <summary>Includes all common separators, because a spreadsheet may use semicolons and other readers auto-detect them.</summary>
     private static readonly SearchValues<char> NeedQuotes = SearchValues.Create(",;\t|\"\r\n");
+
+    private static readonly HashSet<Type> OtherValues =
+    [
+        typeof(string), typeof(decimal), typeof(Guid),
+        typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
+    ];
+
     private readonly RowWriter _text = new();
 
-    public static bool IsValue(Type type) => Nullable.GetUnderlyingType(type) is { } value
-        ? IsValue(value)
-        : type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(decimal) || type == typeof(DateTime)
-            || type == typeof(DateTimeOffset)
-            || type == typeof(DateOnly) || type == typeof(TimeOnly) || type == typeof(TimeSpan) || type == typeof(Guid);
+    public static bool IsValue(Type type)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        return type.IsPrimitive || type.IsEnum || OtherValues.Contains(type);
+    }
 
     public void Add<T>(T value)
     {
@@ -230,8 +237,9 @@ internal sealed class CsvLine(bool escapeFormulas)
     private string Field(string text) => Quoted(escapeFormulas ? SpreadsheetText.Escape(text) : text);
 
     /// <summary>Readers drop the spaces around a value unless it is quoted.</summary>
-    private static string Quoted(string text) =>
-        text.Length == 0 || char.IsWhiteSpace(text[0]) || char.IsWhiteSpace(text[^1]) || text.AsSpan().ContainsAny(NeedQuotes)
-            ? DoubleQuotes.Around(text)
-            : text;
+    private static string Quoted(string text)
+    {
+        var isEmptyOrPadded = text.Length == 0 || char.IsWhiteSpace(text[0]) || char.IsWhiteSpace(text[^1]);
+        return isEmptyOrPadded || text.AsSpan().ContainsAny(NeedQuotes) ? DoubleQuotes.Around(text) : text;
+    }
 }

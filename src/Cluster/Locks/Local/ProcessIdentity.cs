@@ -22,13 +22,18 @@ internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNam
     {
         get
         {
-            if (Boot is null || PidNamespace is null || Boot != Own.Boot || PidNamespace != Own.PidNamespace)
+            var isIdentified = Boot is not null && PidNamespace is not null;
+            if (!isIdentified || Boot != Own.Boot || PidNamespace != Own.PidNamespace)
                 return false;
 
             // A missing /proc entry proves nothing, because /proc may hide other users' processes.
             if (Kill(Pid, 0) != 0 && Marshal.GetLastPInvokeError() == NoSuchProcess)
                 return true;
-            return ReadStat(Pid) is { } stat && (stat.IsZombie || (Started is not null && stat.Started != Started));
+            if (ReadStat(Pid) is not { } stat)
+                return false;
+
+            var isPidReused = Started is not null && stat.Started != Started;
+            return stat.IsZombie || isPidReused;
         }
     }
 

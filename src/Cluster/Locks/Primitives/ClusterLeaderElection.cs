@@ -89,7 +89,8 @@ public sealed class ClusterLeaderElection
             var news = await AskAsync(deadline).ConfigureAwait(false);
 
             // A replaced shard activation that is still running may report an older leader.
-            if (news.IsKnown && news.Token != known && (news.Token == 0 || news.Token > newest))
+            var isCurrent = news.Token == 0 || news.Token > newest;
+            if (news.IsKnown && news.Token != known && isCurrent)
             {
                 known = news.Token;
                 newest = Math.Max(newest, news.Token);

@@ -33,7 +33,11 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     public TimeSpan IdleSince { get; private set; } = TimeSpan.MaxValue;
 
     /// <summary>Acquires the lock if this process has the claim and no local caller is ahead. Otherwise returns null.</summary>
-    public LockHandle? TryTake(TimeSpan now) => _holder is null && _waiters.Count == 0 && IsHere(now) ? Take(now) : null;
+    public LockHandle? TryTake(TimeSpan now)
+    {
+        var isFree = _holder is null && _waiters.Count == 0;
+        return isFree && IsHere(now) ? Take(now) : null;
+    }
 
     public void Enqueue(LocalWaiter waiter, TimeSpan now)
     {

@@ -40,7 +40,8 @@ internal sealed class SharedLock(SharedWords words, long session, Func<long, boo
         for (var entry = 0; entry < Entries; entry++)
         {
             var there = words.Read(SessionOf(entry));
-            if (there == session || (there != 0 && isAlive(there)) || !words.TryReplace(SessionOf(entry), there, session))
+            var isTaken = there == session || (there != 0 && isAlive(there));
+            if (isTaken || !words.TryReplace(SessionOf(entry), there, session))
                 continue;
             words.Write(PlaceOf(entry), words.Increment(Place));
             return entry;

@@ -293,13 +293,15 @@ internal sealed class RegisterClient
         /// </summary>
         public bool TryLeave(RegisterCall call)
         {
-            if (!IsCutOff || !Array.Exists(_client._routes, route => route.Silo is { } silo && silo != Silo && _client.IsOpen(route)))
+            if (!IsCutOff || !Array.Exists(_client._routes, IsAlternative))
                 return false;
             if (call.Op.IsRead)
                 _client.Detour(this, call);
             else
                 call.EndUnanswered();
             return true;
+
+            bool IsAlternative(GatewayRoute route) => route.Silo is { } silo && silo != Silo && _client.IsOpen(route);
         }
 
         public void OnUnknownOperation(RegisterCall call)

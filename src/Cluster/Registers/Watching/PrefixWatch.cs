@@ -39,7 +39,8 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
             await WaitAsync(cancellationToken).ConfigureAwait(false);
             var hasListings = await ReceiveAsync().ConfigureAwait(false);
             var (changes, isRead) = await ReadAsync(cancellationToken).ConfigureAwait(false);
-            stuckFor = isRead && (hasListings || _follower.HasQuorums) ? TimeSpan.Zero : stuckFor + (Now - began);
+            var hasProgressed = isRead && (hasListings || _follower.HasQuorums);
+            stuckFor = hasProgressed ? TimeSpan.Zero : stuckFor + (Now - began);
             foreach (var (name, reply) in changes)
                 yield return Event(name, reply);
 

@@ -27,7 +27,11 @@ internal sealed class ChangingJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
             var (rows, keyOf) = (flow.Rows.Get<TRow>(), (Func<TRow, TKey>)Parts.Functions[side]);
             flow.Connect(Input<TRow>(side), new ActionReceiver<TRow>(row =>
             {
-                if (output.Sign == 0 || (keyOf(row) is var key && key is null && (side == 1 || _outer == JoinSides.None)))
+                if (output.Sign == 0)
+                    return;
+
+                var key = keyOf(row);
+                if (key is null && (side == 1 || _outer == JoinSides.None))
                     return;
 
                 bytes.Length = 0;

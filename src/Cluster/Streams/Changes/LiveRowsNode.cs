@@ -28,11 +28,19 @@ internal interface ILiveRowsNode
         if (tables.CountBy(table => table.Name).FirstOrDefault(uses => uses.Value > 1).Key is { } twice)
             throw new ArgumentException($"The stream reads the table {twice} with two row types or names. Read it once, and use Select.");
 
-        var rows = tables.Reverse().Aggregate(typeof(bool), (rest, table) => typeof(KeyValuePair<,>).MakeGenericType(table.Row, rest));
-        return EventNode<RowChange<DatabaseRow>>.Of((StreamSource<RowChange<DatabaseRow>>)Activator.CreateInstance(
-            typeof(PostgresTables<>).MakeGenericType(rows),
-            tables.Key, tables.Select(table => table.Name).ToArray(), tables.Select(table => table.Form).ToArray())!);
+        var sourceType = typeof(PostgresTables<>).MakeGenericType(TypeList([.. tables.Select(table => table.Row)]));
+        var names = tables.Select(table => table.Name).ToArray();
+        var forms = tables.Select(table => table.Form).ToArray();
+        var source = (StreamSource<RowChange<DatabaseRow>>)Activator.CreateInstance(sourceType, tables.Key, names, forms)!;
+        return EventNode<RowChange<DatabaseRow>>.Of(source);
     }
+
+    /// <summary>
+    /// Encodes any number of row types as one type argument. A plan carries types only as type arguments, not in a source's settings.
+    /// Order and Customer become <c>KeyValuePair&lt;Order, KeyValuePair&lt;Customer, bool&gt;&gt;</c>, where <c>bool</c> ends the list.
+    /// </summary>
+    private static Type TypeList(ReadOnlySpan<Type> types) =>
+        types.IsEmpty ? typeof(bool) : typeof(KeyValuePair<,>).MakeGenericType(types[0], TypeList(types[1..]));
 }
 
 /// <inheritdoc cref="ILiveRowsNode"/>

@@ -22,7 +22,10 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
     {
         var shared = clocks.SelectMany(clock => clock.Shared ?? []).GroupBy(input => input.Key, input => (long?)input.Value);
         var active = clocks.Select(clock => clock.Active).Concat(shared.Select(times => times.Max())).Min();
-        return clocks.Any(clock => clock.IsHeld) ? watermark : Math.Max(watermark, active ?? clocks.Max(clock => clock.Idle) ?? watermark);
+        if (clocks.Any(clock => clock.IsHeld))
+            return watermark;
+
+        return Math.Max(watermark, active ?? clocks.Max(clock => clock.Idle) ?? watermark);
     }
 
     public SiloClock WithShared(int input, long time) =>

@@ -133,9 +133,11 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
         // A silo of an earlier release writes no stamps, so the others need a run in which they expect none.
         _olderSilos.UnionWith(active.Where((_, i) => answers[i] is { IsOpen: true, CanKeepOrder: false }));
-        return answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure
-            ? await FailAsync(failure).ConfigureAwait(false)
-            : answers.All(answer => answer.IsOpen && (answer.CanKeepOrder || !keepsOrder)) ? Next.Epoch : Next.Run;
+        if (answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure)
+            return await FailAsync(failure).ConfigureAwait(false);
+
+        var areReady = answers.All(answer => answer.IsOpen && (answer.CanKeepOrder || !keepsOrder));
+        return areReady ? Next.Epoch : Next.Run;
     }
 
     /// <summary>

@@ -361,8 +361,8 @@ internal sealed class StreamWorker
         var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.SupportsRetraction ? new PairBlockWriter() : null);
         state.Close(CloseOf(task).Watermark, results, earlier);
 
-        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1;
-        flow.DrainChanges(earlier?.Take() ?? [], results?.Take() ?? [], rebuilds ? state : null);
+        var rebuilt = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 ? state : null;
+        flow.DrainChanges(earlier?.Take() ?? [], results?.Take() ?? [], rebuilt);
         Pass(task);
     }
 

@@ -64,8 +64,8 @@ internal sealed class Ranking(WindowPairs rows, int size)
 
         _pool.Clear();
         _pool.AddRange(_kept);
-        _pool.AddRange(changed.Where(row => rows.ValueOf(row) > 0
-            && (shown < size || rows.KeyOf(row).SequenceCompareTo(tops.KeyOf(last)) < 0) && !_kept.Contains(row)));
+        bool RanksHighEnough(int row) => shown < size || rows.KeyOf(row).SequenceCompareTo(tops.KeyOf(last)) < 0;
+        _pool.AddRange(changed.Where(row => rows.ValueOf(row) > 0 && RanksHighEnough(row) && !_kept.Contains(row)));
         return shown < size || _pool.Sum(rows.ValueOf) >= size;
     }
 

@@ -52,7 +52,8 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         }
 
         _table.Forget(close.Watermark);
-        _stalledSince = _waiting.TryPeek(out var first, out _) && first.Time < _eventClock ? _stalledSince ?? Flow.Run.Clock() : null;
+        var isStalled = _waiting.TryPeek(out var first, out _) && first.Time < _eventClock;
+        _stalledSince = isStalled ? _stalledSince ?? Flow.Run.Clock() : null;
         return true;
     }
 

@@ -20,8 +20,13 @@ internal static class TableSources
             select (Events: events, Table: table)).ToList();
         return waits.Where(wait => !Leads(wait.Table, wait.Events, [])).ToLookup(wait => wait.Events, wait => wait.Table);
 
-        bool Leads(int from, int to, HashSet<int> seen) =>
-            from == to || (seen.Add(from) && waits.Exists(wait => wait.Events == from && Leads(wait.Table, to, seen)));
+        bool Leads(int from, int to, HashSet<int> seen)
+        {
+            if (from == to)
+                return true;
+
+            return seen.Add(from) && waits.Exists(wait => wait.Events == from && Leads(wait.Table, to, seen));
+        }
     }
 
     /// <summary>Rejects a table whose path matches no file. A typing error would otherwise leave all events without a match.</summary>
@@ -43,8 +48,9 @@ internal static class TableSources
     {
         return piece with { MayReload = piece.Name is null && !code.Outputs.Cast<Node>().Concat(code.Views.Cast<Node>()).Any(Uses) };
 
-        bool Uses(Node node) => node == code.Sources[source]
-            || node.Parts.Inputs.Where((input, index) => !(node is ITableJoinNode && index == 1 && input.IsMapped)).Any(Uses);
+        bool Uses(Node node) => node == code.Sources[source] || node.Parts.Inputs.Where((_, index) => !IsTable(node, index)).Any(Uses);
+
+        static bool IsTable(Node node, int input) => node is ITableJoinNode && input == 1 && node.Parts.Inputs[input].IsMapped;
     }
 
     /// <summary>Adds the sources of its table to a join's piece. Running groups fill their table again by themselves.</summary>

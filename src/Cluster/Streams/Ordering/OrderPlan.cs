@@ -12,8 +12,12 @@ internal static class OrderPlan
     public static bool ReceivesStamps(StreamCode code, int task) => code.NodeOf(task) is IOperatorNode && UsesStamps(code, task);
 
     /// <summary>Whether the results for a sink have stamps. A running group, and a SQL query, emit from one silo in an epoch.</summary>
-    public static bool ReceivesStamps(StreamCode code, IOutputNode output) => !IsDirect(code, [(Node)output])
-        && TasksOf(code, [(Node)output]).Any(task => task == 0 || !(code.IsRunning(task) || code.NodeOf(task) is SqlNode or RowQueryNode));
+    public static bool ReceivesStamps(StreamCode code, IOutputNode output)
+    {
+        return !IsDirect(code, [(Node)output]) && TasksOf(code, [(Node)output]).Any(EmitsOrderedItems);
+
+        bool EmitsOrderedItems(int task) => task == 0 || !(code.IsRunning(task) || code.NodeOf(task) is SqlNode or RowQueryNode);
+    }
 
     /// <summary>Whether a task takes its records from an <see cref="OrderedInbox"/>.</summary>
     public static bool NeedsInbox(StreamCode code, int task, int silos) => ReceivesStamps(code, task) && code.NodeOf(task) switch
@@ -26,7 +30,10 @@ internal static class OrderPlan
 
     private static bool WritesStamps(StreamCode code, int task) =>
         code.Outputs.Any(output => code.IsIn((Node)output, task) && ReceivesStamps(code, output))
-        || code.Edges.Any(edge => edge.From == task && (ReceivesStamps(code, edge.To) || SortsByStamps(code, (Node)code.NodeOf(edge.To))));
+        || code.Edges.Any(edge => edge.From == task && NeedsStamps(code, edge.To));
+
+    private static bool NeedsStamps(StreamCode code, int task) =>
+        ReceivesStamps(code, task) || SortsByStamps(code, (Node)code.NodeOf(task));
 
     /// <summary>A window join has the stamps in the keys of its pairs.</summary>
     private static bool SortsByStamps(StreamCode code, Node node) =>
@@ -36,8 +43,12 @@ internal static class OrderPlan
         task > 0 && code.NodeOf(task) is IOperatorNode { OrderedInput: { } input } && !IsDirect(code, [input]);
 
     /// <summary>Whether all items of a source's partition take one path, on the silo that reads them.</summary>
-    private static bool IsDirect(StreamCode code, IReadOnlyList<Node> nodes) => TasksOf(code, nodes) is [var task]
-        && (task == 0 || (code.NodeOf(task) is ICallNode and Node call && IsDirect(code, call.Parts.Inputs)));
+    private static bool IsDirect(StreamCode code, IReadOnlyList<Node> nodes) => TasksOf(code, nodes) switch
+    {
+        [0] => true,
+        [var task] => code.NodeOf(task) is ICallNode and Node call && IsDirect(code, call.Parts.Inputs),
+        _ => false,
+    };
 
     private static int[] TasksOf(StreamCode code, IReadOnlyList<Node> nodes) =>
         [.. Enumerable.Range(0, code.Tasks).Where(task => nodes.Any(node => code.IsIn(node, task)))];

@@ -81,7 +81,8 @@ internal sealed class PartClocks
     {
         var (time, idleTimeout) = (Times[clock], _timelines.SettingsOf(clock).IdleTimeout());
         var overdue = SilenceOf(clock) > idleTimeout ? SilenceOf(clock) : null;
-        if (_isShared && overdue is null && (time != None || idleTimeout == Idleness.Never.Ticks))
+        var hasTimeToShare = time != None || idleTimeout == Idleness.Never.Ticks;
+        if (_isShared && overdue is null && hasTimeToShare)
             others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
 
         if (IsAwaited(clock) && IsIdle(clock))
@@ -90,13 +91,15 @@ internal sealed class PartClocks
         if (time == None)
         {
             // The part's first event may have any timestamp.
-            var holds = _atEnd is null || (!_isShared && !_hasEnded && !IsIdle(clock));
+            var expectsEvents = !_isShared && !_hasEnded;
+            var holds = _atEnd is null || (expectsEvents && !IsIdle(clock));
             return others with { IsHeld = others.IsHeld || holds };
         }
 
-        return IsIdle(clock)
-            ? others with { Idle = Math.Max(others.Idle ?? 0, time + (overdue ?? 0)) }
-            : others with { Active = Math.Min(others.Active ?? long.MaxValue, time) };
+        if (IsIdle(clock))
+            return others with { Idle = Math.Max(others.Idle ?? 0, time + (overdue ?? 0)) };
+
+        return others with { Active = Math.Min(others.Active ?? long.MaxValue, time) };
     }
 
     /// <summary>Shared parts are kept by silos, and no epoch ends while one of those is unreachable.</summary>

@@ -77,9 +77,17 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     {
         var isAtEnd = read is { HasMore: false, Waiting: null };
         Clocks.NoteRead(now, isAtEnd ? ReadBeganAt - read.Staleness.Ticks : null, read.HasEnded);
-        BehindSince = isAtEnd || (count > 0 && !read.HasMore) ? null : BehindSince ?? now;
-        _waiting = read.Waiting is { } reason && count == 0 ? (reason, _waiting?.Since ?? now) : null;
-        _failure = count > 0 || isAtEnd || (read.Waiting is not null && now - _waiting?.Since > NotableWait) ? null : _failure;
+        var hasCaughtUp = isAtEnd || (count > 0 && !read.HasMore);
+        BehindSince = hasCaughtUp ? null : BehindSince ?? now;
+        if (read.Waiting is { } reason && count == 0)
+            _waiting = (reason, _waiting?.Since ?? now);
+        else
+            _waiting = null;
+
+        var hasWaitedLong = read.Waiting is not null && now - _waiting?.Since > NotableWait;
+        if (count > 0 || isAtEnd || hasWaitedLong)
+            _failure = null;
+
         Position = Clocks.At(read.Position) with { Origin = read.Origin };
     }
 

@@ -325,7 +325,8 @@ internal sealed class StreamFlow : Flow
     private string PlaceOfItem()
     {
         var window = Windows[0].IsForever ? "" : $", from {Windows[0].StartTime:O}";
-        return Part?.Place ?? _resumed.Place ?? $"{(IsOperator ? "an item" : "a result")} of {Code.TitleOf(_task)}{window}";
+        var what = IsOperator ? "an item" : "a result";
+        return Part?.Place ?? _resumed.Place ?? $"{what} of {Code.TitleOf(_task)}{window}";
     }
 
     private void TakeLate(in TimeWindow window, ReadOnlySpan<byte> key, long count)

@@ -130,5 +130,7 @@ internal static class EventTime
         || (node is ICallNode or not IGatheringNode && node.Parts.Inputs.Any(HasEvents));
 
     private static bool IsWindowed(Node node) =>
-        node is IWindowNode || (PassesWindows(node) && node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));
+        node is IWindowNode || (PassesWindows(node) && HasWindowedInputs(node));
+
+    private static bool HasWindowedInputs(Node node) => node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed);
 }

@@ -100,7 +100,8 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         {
             List<TimeWindow> open = [];
             _fixed?.AddOpen(open, time.Ticks, time.Kind, time.Own);
-            return flow.IsEvent && (open.Count > 0 || (_fixed is null && time.Ticks + settings.Size > time.Own));
+            var hasOpenWindow = open.Count > 0 || (_fixed is null && time.Ticks + settings.Size > time.Own);
+            return flow.IsEvent && hasOpenWindow;
         }
     }
 }

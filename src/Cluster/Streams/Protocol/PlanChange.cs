@@ -45,8 +45,7 @@ internal sealed class PlanChange
         }
     }
 
-    public IEnumerable<StreamPiece> Kept => _next.Pieces.Where(piece => _continued.TryGetValue(piece, out var old)
-        && old.Detail == piece.Detail && (piece.Kind == PieceKind.Source || StoredTypes.AreSame(old, piece)));
+    public IEnumerable<StreamPiece> Kept => _next.Pieces.Where(piece => _continued.TryGetValue(piece, out var old) && IsKept(old, piece));
 
     public IEnumerable<StreamPiece> Changed => _next.Pieces.Where(_continued.ContainsKey).Except(Kept);
 
@@ -58,7 +57,7 @@ internal sealed class PlanChange
     public IEnumerable<string> Differences =>
         from old in _dropped
         where old.Kind == PieceKind.State
-        from piece in Added.Where(piece => HaveOneName(old, piece) || old.Title == piece.Title || (old.Frame ?? "") == piece.Frame)
+        from piece in Added.Where(piece => HaveOneName(old, piece) || LookAlike(old, piece))
             .OrderByDescending(piece => (HaveOneName(old, piece), old.Detail == piece.Detail, old.Title == piece.Title)).Take(1)
         let difference = Difference(old, piece)
         where difference is not null || old.TableSources is null
@@ -123,6 +122,11 @@ internal sealed class PlanChange
 
     private static bool HaveOneName(StreamPiece old, StreamPiece piece) =>
         old.Kind == piece.Kind && old.Name is not null && old.Name == piece.Name;
+
+    private static bool LookAlike(StreamPiece old, StreamPiece piece) => old.Title == piece.Title || (old.Frame ?? "") == piece.Frame;
+
+    private static bool IsKept(StreamPiece old, StreamPiece piece) =>
+        old.Detail == piece.Detail && (piece.Kind == PieceKind.Source || StoredTypes.AreSame(old, piece));
 
     /// <summary>Why an operator cannot continue with the state of another, or null if it can.</summary>
     private static string? Difference(StreamPiece old, StreamPiece piece) => old switch

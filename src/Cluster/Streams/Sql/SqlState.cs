@@ -123,9 +123,13 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     public bool EndReading()
     {
-        var asks = _firstShuffle is null ? _keepsBlocks || IsSpread || (_canSpread && PartialBytes >= SpreadStateBytes) : _hasBlocks;
+        var asks = _firstShuffle is null ? NeedsFirstShuffle() : _hasBlocks;
         _hasBlocks = false;
         return asks;
+
+        bool NeedsFirstShuffle() => _keepsBlocks || IsSpread || HasGrownLarge();
+
+        bool HasGrownLarge() => _canSpread && PartialBytes >= SpreadStateBytes;
     }
 
     public override void Add(byte[] block, byte[]? stamps)
@@ -136,7 +140,8 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     public override bool TryClose(EpochClose close)
     {
-        var shuffles = Senders.Count > 0 || (IsSpread && !node.Changes && close.Watermark != _closed);
+        var mayCloseWindows = IsSpread && !node.Changes && close.Watermark != _closed;
+        var shuffles = Senders.Count > 0 || mayCloseWindows;
         if (!shuffles && (IsSpread || !_isHome))
         {
             (_before, _closed) = (_state, close.Watermark);
@@ -167,8 +172,13 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
     public override byte[] Snapshot(long? epoch) => Write(epoch < Sealed ? _before : _state, []);
 
     // Before the first shuffle, the silo may have held segments that its own documents do not have.
-    protected override byte[] SealChanges(bool isWhole) =>
-        isWhole || Sealed == _firstShuffle ? Write(_state, []) : _state.SequenceEqual(_before) ? [] : Write(_state, _before);
+    protected override byte[] SealChanges(bool isWhole)
+    {
+        if (isWhole || Sealed == _firstShuffle)
+            return Write(_state, []);
+
+        return _state.SequenceEqual(_before) ? [] : Write(_state, _before);
+    }
 
     private byte[] Write(SqlSegment[] state, SqlSegment[] before) => _isHome || state.Length > 0 ? SqlSegment.Write(state, before) : [];
 

@@ -113,8 +113,9 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
 
         if (_phase is not (Phase.Promising or Phase.Checking) || !_awaited.Remove(request.Register))
             return;
+        var mayBeDone = answer == RegisterAnswer.Done || (answer == RegisterAnswer.Unknown && !_rules.TreatsUnknownAsFailed);
         var holds = request.Kind == RegisterRequestKind.Promise
-            ? answer == RegisterAnswer.Done || (answer == RegisterAnswer.Unknown && !_rules.TreatsUnknownAsFailed)
+            ? mayBeDone
             : answer == RegisterAnswer.Done && (version == request.Expected || !_rules.Checks);
         if (!holds)
             SetVote(false, request.Register);

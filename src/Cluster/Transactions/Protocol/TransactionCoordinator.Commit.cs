@@ -25,7 +25,8 @@ internal sealed partial class TransactionCoordinator
             return;
         if (_parts.Values.Any(part => part.Pending.Count > 0))
             throw new InvalidOperationException($"Transaction {_id} still has operations in progress: await them before it commits.");
-        Enter((_isSnapshot || _rules.ValidatesFirst(_rule)) && Readers.Any() ? Phase.Validating : Phase.Preparing);
+        var validatesReads = (_isSnapshot || _rules.ValidatesFirst(_rule)) && Readers.Any();
+        Enter(validatesReads ? Phase.Validating : Phase.Preparing);
     }
 
     /// <summary>Discards the writes and only validates the reads, to establish that the code saw a consistent snapshot.</summary>
@@ -141,10 +142,12 @@ internal sealed partial class TransactionCoordinator
             return;
         if (_phase == Phase.Validating)
             Enter(Phase.Preparing);
-        else if (_phase == Phase.Preparing && _rule == DecisionRule.ByRegister && (Writers.Any() || _hasOthers))
+        else if (_phase == Phase.Preparing && NeedsDecisionRegister())
             Enter(Phase.Deciding);
         else if (_phase == Phase.Preparing)
             EndCommitted();
+
+        bool NeedsDecisionRegister() => _rule == DecisionRule.ByRegister && (Writers.Any() || _hasOthers);
     }
 
     private void OnSessionEnded(AbortCause cause)

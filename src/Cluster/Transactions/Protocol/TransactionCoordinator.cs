@@ -204,7 +204,8 @@ internal sealed partial class TransactionCoordinator
 
     private void Receive(OperationReply reply, Part? part)
     {
-        if (part is null || _phase != Phase.Active || (part.Session ?? reply.Session) != reply.Session)
+        var isOtherSession = (part?.Session ?? reply.Session) != reply.Session;
+        if (part is null || _phase != Phase.Active || isOtherSession)
         {
             if (part?.Session != reply.Session && Stray(reply) is { } abandon)
                 _effects.Add(abandon);

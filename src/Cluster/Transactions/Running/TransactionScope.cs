@@ -232,13 +232,14 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         {
             var isFirst = !_isClosed;
             _isClosed = true;
-            if (!isFirst
-                || (_joined.Count == 0 && _observed is null && _abortCause is null && _failedCall is null && !_isUnfinished && _calls == 0))
-            {
+            var isUnfinished = _isUnfinished || _calls > 0;
+            var hasWork = _joined.Count > 0 || _observed is not null;
+            var hasProblem = _abortCause is not null || _failedCall is not null || _isUnfinished;
+            var isEmpty = !hasWork && !hasProblem && _calls == 0;
+            if (!isFirst || isEmpty)
                 return Enlistments.None;
-            }
-            return new Enlistments(
-                [.. _joined.Values], _observed is null ? [] : [.. _observed], _abortCause, _isUnfinished || _calls > 0, _failedCall);
+
+            return new Enlistments([.. _joined.Values], _observed is null ? [] : [.. _observed], _abortCause, isUnfinished, _failedCall);
         }
     }
 

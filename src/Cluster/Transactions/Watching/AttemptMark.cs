@@ -25,9 +25,13 @@ internal readonly record struct AttemptMark(
     }
 
     /// <summary>Merges the marks from two silos.</summary>
-    public AttemptMark With(AttemptMark other) => new(
-        Name, At < other.At ? At : other.At, Rank(State) > Rank(other.State) ? State : other.State, HasText || other.HasText, HasKind
-            || other.HasKind);
+    public AttemptMark With(AttemptMark other) => this with
+    {
+        At = At < other.At ? At : other.At,
+        State = Rank(State) > Rank(other.State) ? State : other.State,
+        HasText = HasText || other.HasText,
+        HasKind = HasKind || other.HasKind,
+    };
 
     public bool Fits(TransactionFilter filter) => HasText && HasKind && (filter.State is null || filter.State == State);
 

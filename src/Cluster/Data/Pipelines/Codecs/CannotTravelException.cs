@@ -12,11 +12,11 @@ internal sealed class CannotTravelException(Type type, string reason) : Exceptio
     /// <summary>Rejects a value of a derived type, since only the members of the declared type would be written.</summary>
     public static void ThrowIfDerived<T>(T value)
     {
-        if (!typeof(T).IsValueType && value!.GetType() != typeof(T) && !typeof(T).IsInterface && !typeof(T).IsArray
-            && !HasOnlyItems(typeof(T), value.GetType()))
-        {
+        if (typeof(T).IsValueType || value!.GetType() == typeof(T))
+            return;
+
+        if (!typeof(T).IsInterface && !typeof(T).IsArray && !HasOnlyItems(typeof(T), value.GetType()))
             throw Derived(typeof(T), value.GetType());
-        }
     }
 
     public static CannotTravelException Derived(Type declared, Type actual) => new(

@@ -65,7 +65,8 @@ internal static class Decimals
             var divisor = BigInteger.Pow(10, dropped);
             var (quotient, rest) = BigInteger.DivRem(mantissa, divisor);
             var half = (rest * 2).CompareTo(divisor);
-            quotient += half > 0 || (half == 0 && !quotient.IsEven) ? 1 : 0;
+            var roundsUp = half > 0 || (half == 0 && !quotient.IsEven);
+            quotient += roundsUp ? 1 : 0;
             if (quotient.GetBitLength() <= MantissaBits && places - dropped <= DecimalKeyCodec.Places)
             {
                 (mantissa, places) = (quotient, places - dropped);

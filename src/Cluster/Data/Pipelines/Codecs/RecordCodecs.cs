@@ -7,11 +7,10 @@ internal static class RecordCodecs
 {
     public static object Create(CodecSet codecs, Type type, bool forKeys)
     {
-        if (type.IsInterface || type.IsAbstract || type.IsPointer || type.IsByRefLike || typeof(Delegate).IsAssignableFrom(type)
-            || type == typeof(object))
-        {
+        var hasNoFixedShape = type.IsInterface || type.IsAbstract || type == typeof(object);
+        var isHandle = type.IsPointer || type.IsByRefLike || typeof(Delegate).IsAssignableFrom(type);
+        if (hasNoFixedShape || isHandle)
             throw new CannotTravelException(type, "only values can be sent, not services, streams or functions.");
-        }
 
         if (forKeys && !type.IsValueType && type.GetMethod(nameof(Equals), [typeof(object)])!.DeclaringType == typeof(object))
             throw new CannotTravelException(type, "two objects of this class are never equal, so it cannot be a key. Make it a record.");

@@ -142,7 +142,7 @@ internal sealed class CallHashes
             IEnumerable items when layout.IsPlatform => OfItems(items, selector),
 
             // The fields of a Regex or a CultureInfo hold caches, which differ between silos.
-            _ when layout.IsPlatform && (type.IsPrimitive || !(type.IsValueType || type.IsGenericType)) =>
+            _ when layout.IsPlatform && IsHashedAsText(type) =>
                 OfText(Convert.ToString(value, CultureInfo.InvariantCulture)),
             _ => OfFields(type.Name[0] == '<' ? 1 : OfText(type.Name), value, layout.Fields, selector, onlyUsed: false),
         };
@@ -152,6 +152,8 @@ internal sealed class CallHashes
 
         return hash;
     }
+
+    private static bool IsHashedAsText(Type type) => type.IsPrimitive || !(type.IsValueType || type.IsGenericType);
 
     private ulong OfItems(IEnumerable items, Selector selector)
     {

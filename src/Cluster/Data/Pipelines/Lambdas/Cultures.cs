@@ -78,7 +78,8 @@ internal static class Cultures
         {
             try
             {
-                return Samples.GetValueOrDefault(Nullable.GetUnderlyingType(value ?? type) ?? value ?? type)
+                value ??= type;
+                return Samples.GetValueOrDefault(Nullable.GetUnderlyingType(value) ?? value)
                     ?.ToString(parameters is [.., { Name: "format" }] ? before as string : null, culture);
             }
             catch (FormatException)

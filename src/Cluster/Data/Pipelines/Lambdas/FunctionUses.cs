@@ -116,7 +116,9 @@ internal sealed class FunctionUses(Assembly? own)
     /// <summary>Returns the origin of a method's result.</summary>
     private FieldInfo? Walk(MethodBase? method, FieldInfo?[] arguments)
     {
-        if (method is null || _depth == MaxDepth || !(IsUsers(method.DeclaringType) || IsSettingOfPackage(method)))
+        if (method is null || _depth == MaxDepth)
+            return null;
+        if (!IsUsers(method.DeclaringType) && !IsSettingOfPackage(method))
             return null;
 
         var key = (method, string.Join(' ', arguments.Select(origin => origin?.MetadataToken)).TrimEnd());
@@ -242,11 +244,15 @@ internal sealed class FunctionUses(Assembly? own)
 
         var isAtomic = type == typeof(Interlocked) || type == typeof(Volatile);
         foreach (var (parameter, origin) in called.GetParameters().Reverse().Zip(arguments.Reverse()))
-            Change(parameter.IsOut || (isAtomic && parameter is { ParameterType.IsByRef: true, IsIn: false }) ? origin : null);
+        {
+            var isWritten = parameter.IsOut || (isAtomic && parameter is { ParameterType.IsByRef: true, IsIn: false });
+            Change(isWritten ? origin : null);
+        }
 
         var isCollection = type.Namespace is "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent"
             or "System.Collections.ObjectModel";
-        if (arguments is not [{ } target, ..] || !(isCollection || type == typeof(Array) || type == typeof(StringBuilder)))
+        var isContainer = isCollection || type == typeof(Array) || type == typeof(StringBuilder);
+        if (arguments is not [{ } target, ..] || !isContainer)
             return null;
 
         if (called.Name == "GetOrAdd" && target.FieldType == type)

@@ -10,8 +10,11 @@ internal static class GroupCalls
     /// harmless failure on a single item, and lose the item. A function that passes its group to a delegate or a virtual method may.
     /// </summary>
     public static bool MayBeNew(Delegate selector) => CallsOf(selector).Any(called => IsGroup(called.DeclaringType)
-        ? IsPick(called) || (!called.IsGenericMethod && !called.IsSpecialName && Nullable.GetUnderlyingType(called.ReturnType) is not null)
+        ? IsPick(called) || IsNullableAggregate(called)
         : called.IsVirtual && TakesGroup(called));
+
+    private static bool IsNullableAggregate(MethodInfo called) =>
+        !called.IsGenericMethod && !called.IsSpecialName && Nullable.GetUnderlyingType(called.ReturnType) is not null;
 
     /// <exception cref="NotSupportedException">The function picks an item of its group.</exception>
     public static void ThrowIfPicks(Delegate selector)

@@ -74,8 +74,9 @@ internal static class MethodCode
         if (function.Method == method)
             return true;
 
+        var loadArgument = function.Method.IsStatic ? OpCodes.Ldarg_0 : OpCodes.Ldarg_1;
         return Instructions(function.Method) is [var (load, _, _), var (call, token, _), var (end, _, _)]
-            && load == (function.Method.IsStatic ? OpCodes.Ldarg_0 : OpCodes.Ldarg_1) && call == OpCodes.Call && end == OpCodes.Ret
+            && (load, call, end) == (loadArgument, OpCodes.Call, OpCodes.Ret)
             && function.Method.Module.ResolveMethod((int)token, TypeArguments(function.Method), MethodArguments(function.Method)) == method;
     }
 
@@ -109,7 +110,9 @@ internal static class MethodCode
 
         var creates = code == OpCodes.Newobj;
         var returns = called is MethodInfo method && method.ReturnType != typeof(void);
-        return (called.GetParameters().Length + (called.IsStatic || creates ? 0 : 1), creates || returns ? 1 : 0);
+        var popsTarget = !called.IsStatic && !creates;
+        var pushes = creates || returns ? 1 : 0;
+        return (called.GetParameters().Length + (popsTarget ? 1 : 0), pushes);
 
         // The names list the values, as in Popref_popi.
         static int Count(StackBehaviour values) =>

@@ -184,7 +184,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
 
     /// <summary>Whether an assembly belongs to .NET or Cluster. Plans cannot reference its members by token.</summary>
     public static bool IsPlatform(Assembly assembly) =>
-        assembly == typeof(PlanWriter).Assembly || assembly.GetName().Name is not { } name || name == "mscorlib" || name == "netstandard"
+        assembly == typeof(PlanWriter).Assembly || assembly.GetName().Name is not { } name || name is "mscorlib" or "netstandard"
         || name.StartsWith("System.", StringComparison.Ordinal) || name.StartsWith("Microsoft.", StringComparison.Ordinal);
 }
 

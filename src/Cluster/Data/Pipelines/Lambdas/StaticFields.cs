@@ -60,9 +60,11 @@ internal static class StaticFields
         var filler = uses.Caches.GetValueOrDefault(field);
         var getter = filler is MethodInfo { IsStatic: true, IsGenericMethod: false } && filler.DeclaringType == field.DeclaringType
             && filler.GetParameters() is [] ? filler : null;
-        var isCache = filler is not null && (value is null || (bytes is null && getter is null));
+        var cannotBeSent = bytes is null && getter is null;
+        var isCache = filler is not null && (value is null || cannotBeSent);
         var isConnection = field.IsInitOnly && (bytes is null || field.FieldType == typeof(string));
-        return isCache || (isCall && (isConnection || uses.Changed.Contains(field)))
+        var staysOnSilo = isCall && (isConnection || uses.Changed.Contains(field));
+        return isCache || staysOnSilo
             ? null
             : new PlanStatic(null!, field.Name, hash, bytes, getter?.MetadataToken, [.. packages]);
     }

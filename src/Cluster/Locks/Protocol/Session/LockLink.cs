@@ -149,7 +149,8 @@ internal sealed partial class LockLink
     public void Tick(TimeSpan now)
     {
         ExpireClaims(now);
-        if (State == LinkState.Open && _claims.Count == 0 && _ops.IsEmpty && now >= _lastUsed + _settings.CloseWhenIdleFor)
+        var isIdle = State == LinkState.Open && _claims.Count == 0 && _ops.IsEmpty;
+        if (isIdle && now >= _lastUsed + _settings.CloseWhenIdleFor)
             Close(now);
     }
 

@@ -128,8 +128,8 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         if (isWhole ? _removed == 0 && !takesBack : _removed <= Count / 2)
             return;
 
-        var kept = Enumerable.Range(0, Count)
-            .Where(index => IsLogged(index) || (Has(index) && !(takesBack && index < _open.Count && ValueOf(index) == 0))).ToArray();
+        bool IsTakenBack(int index) => takesBack && index < _open.Count && ValueOf(index) == 0;
+        var kept = Enumerable.Range(0, Count).Where(index => IsLogged(index) || (Has(index) && !IsTakenBack(index))).ToArray();
         var (before, moved) = (_pairs, new int[Count]);
         (_pairs, _groups, _earlier, _removed) = (new(), _groups is null ? null : new(), [], 0);
         foreach (var from in kept)

@@ -32,7 +32,10 @@ internal class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
         {
             Connect<SqlEvent>(input, lines => (Settings.Plan.Result, new([], lines.Json.ToArray(), 0)));
             Connect<RowChange<DatabaseRow>>(input, change =>
-                (tables[(change.After ?? change.Before)!.Table], new(change.Before?.Values ?? [], change.After?.Values ?? [], 0)));
+            {
+                var table = tables[(change.After ?? change.Before)!.Table];
+                return (table, new(change.Before?.Values ?? [], change.After?.Values ?? [], 0));
+            });
             Connect<RowChange<SqlEvent>>(input, change =>
             {
                 var (json, count) = change.Kind == ChangeKind.Insert ? (change.After.Json, 1) : (change.Before.Json, -1);

@@ -73,8 +73,9 @@ internal abstract class StepState
 
         async Task FlushAsync()
         {
+            var hasWork = bytes > 0 || (Step.RunsAtStart && keys.Count > 0);
             var (lines, failure) = bytes > MaxRunBytes ? ([], $"The rows of one key have more than {MaxRunBytes >> 20} MiB.")
-                : bytes > 0 || (Step.RunsAtStart && keys.Count > 0) ? await runner(Step, rows, cancellationToken).ConfigureAwait(false)
+                : hasWork ? await runner(Step, rows, cancellationToken).ConfigureAwait(false)
                 : ([], null);
             if (failure is not null && bytes == 0)
                 throw new ClusterException(failure);

@@ -19,7 +19,8 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
         if (RequestContext.Get(TransactionContext.Key) is TransactionContext transaction)
             return InvokeWithin(transaction, context);
         var enumeration = RequestContext.Get(Enumerations.Key) as string;
-        var isClean = TransactionScope.Current is null && LockOwner.Current is null && (enumeration ?? Enumerations.Transaction) is null;
+        var hasNoScope = TransactionScope.Current is null && LockOwner.Current is null;
+        var isClean = hasNoScope && (enumeration ?? Enumerations.Transaction) is null;
         return isClean ? context.Invoke() : InvokeOutside(context, enumeration);
     }
 
