@@ -139,7 +139,7 @@ internal sealed partial class PublishedCluster(IResourceBuilder<ClusterResource>
         if (silo is not ProjectResource)
             throw new DistributedApplicationException(problem);
 
-        // An AppHost written for 0.3.0 may add the volume in a publisher's callback, which the model does not show.
+        // Compatibility(0.3.0): An AppHost written for 0.3.0 may add the volume in a publisher's callback, which the model does not show.
         LogNoVolume(logger, problem);
     }
 

@@ -16,7 +16,7 @@ internal static class BoostingGraph
     /// <summary>Adds the trees. The output is each row's predicted value, or its score for each class.</summary>
     public static string Add(OnnxGraph graph, string features, BoostedModel model, bool hasPages = false)
     {
-        // Earlier versions, which read models without pages, expect the number of the bin of missing values.
+        // Compatibility(0.3.0): Earlier versions, which read models without pages, expect the number of the bin of missing values.
         var noCode = hasPages ? -1 : FeatureBins.Missing;
         var nodes = model.Trees.SelectMany((tree, number) => Flatten(tree, number, noCode)).ToList();
         var leaves = nodes.FindAll(node => node.Left == 0);

@@ -208,7 +208,9 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         }
     }
 
-    /// <summary>Silos of release 0.3.0 cannot read decimals from text, so an export uses text only if a double would lose digits.</summary>
+    /// <summary>
+    /// Compatibility(0.3.0): Older silos cannot read decimals from text, so an export uses text only if a double would lose digits.
+    /// </summary>
     private void KeepShortNumbers(Table table)
     {
         var columns = table.Columns.FindAll(column => column is { FillsDecimal: true, Targets.Count: 1 } && table.CanRead(column));

@@ -12,7 +12,7 @@ internal static class BackupFile
     /// <summary>The format version. Increment it when earlier releases could not restore the new files.</summary>
     public const byte Format = 2;
 
-    /// <summary>The format of a backup without tables, which 0.3.0 can restore.</summary>
+    /// <summary>Compatibility(0.3.0): The format of a backup without tables, which 0.3.0 can restore.</summary>
     public const byte FormatWithoutTables = 1;
 
     private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
@@ -88,7 +88,7 @@ internal static class BackupFile
             GrainStates = reader.ReadInt64(),
             AbsentSilos = reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries),
 
-            // The summary of release 0.3.0 ends before this field.
+            // Compatibility(0.3.0): An older summary ends before this field.
             Omitted = file.Position < file.Length - TailBytes
                 ? reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 : ["the files of all tables and stores", .. AlwaysOmitted],

@@ -80,6 +80,7 @@ public sealed partial class ClusterBackups
         }
         catch (TypeLoadException old)
         {
+            // Compatibility(0.3.0): Older silos lack these methods.
             throw new ClusterException("A silo of an earlier version cannot do this with backups in a store. Upgrade all silos.", old);
         }
     }

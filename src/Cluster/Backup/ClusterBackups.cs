@@ -145,6 +145,7 @@ public sealed partial class ClusterBackups
         }
         catch (ArgumentException unknown)
         {
+            // Compatibility(0.2.0): Older silos lack this grain.
             throw new ClusterException("No silo of this cluster can back up or restore. Upgrade all silos to 0.3.0 or later.", unknown);
         }
     }

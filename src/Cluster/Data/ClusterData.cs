@@ -64,7 +64,7 @@ public sealed partial class ClusterData
         }
         catch (ArgumentException)
         {
-            // Silos of earlier versions lack this grain. The job itself will report any problem.
+            // Compatibility(0.1.0): Silos of earlier versions lack this grain. The job itself will report any problem.
             return null;
         }
 

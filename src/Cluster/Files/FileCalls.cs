@@ -15,7 +15,7 @@ internal sealed class FileCalls(IGrainFactory grains)
 
     private readonly Guid _key = Guid.NewGuid();
 
-    // An old silo cannot even forward these calls as a gateway.
+    // Compatibility(0.2.0): An old silo cannot even forward these calls as a gateway.
     public IFilesGrain Grain => HasOldSilo
         ? throw new FileStoreException(FileStoreError.Refused, "Some silos run a version that has no stores. Upgrade them.")
         : grains.GetGrain<IFilesGrain>(_key);

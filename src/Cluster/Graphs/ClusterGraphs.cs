@@ -65,7 +65,7 @@ public sealed class ClusterGraphs
     internal async Task<T> RunAsync<T>(LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
         where T : LearningResult
     {
-        // An old silo cannot even pass the task on as a gateway.
+        // Compatibility(0.2.0): An old silo cannot even pass the task on as a gateway.
         var silos = (Grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>()?.Current.Silos.Values ?? [];
         if (silos.Any(silo => Has(silo.Grains, "learning") && !Has(silo.Grains, IGraphFilesGrain.Name)))
             throw new GraphFailedException("A silo runs a version that does not support graphs. Update all silos.");

@@ -71,7 +71,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         (all, setting) =>
             all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
 
-    // For compatibility, grids accept more than WithSetting does: a computed 2.5 for an integer, and "scale" for any null.
+    // Compatibility(0.4.0): Grids accept more than WithSetting does: a computed 2.5 for an integer, and "scale" for any null.
     private static Estimator With(Estimator estimator, string setting, object? value) => estimator.WithSetting(
         setting, (value, NamedSettings.Find(estimator, setting)?.PropertyType) switch
         {

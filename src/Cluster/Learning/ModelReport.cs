@@ -4,7 +4,7 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelReport")]
 public sealed record ModelReport
 {
-    // Null from a silo of an earlier version.
+    // Compatibility(0.2.0): Null from a silo of an earlier version.
     [Id(12)]
     private readonly IReadOnlyList<string>? _emptyColumns;
 

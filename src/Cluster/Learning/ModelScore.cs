@@ -7,7 +7,7 @@ public sealed record ModelScore
     /// <summary>The name in <see cref="Classes"/> for all classes that the model does not know.</summary>
     internal const string OtherClasses = "(not seen in training)";
 
-    // Null from a silo of an earlier version.
+    // Compatibility(0.2.0): Null from a silo of an earlier version.
     [Id(9)]
     private readonly IReadOnlyList<ClassCurve>? _curves;
 

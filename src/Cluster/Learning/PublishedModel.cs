@@ -93,7 +93,7 @@ public sealed record ModelInput(
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelPrediction")]
 public sealed record ModelPrediction
 {
-    // Null from a silo of an earlier version.
+    // Compatibility(0.2.0): Null from a silo of an earlier version.
     [Id(4)]
     private readonly IReadOnlyList<string>? _warnings;
 

@@ -4,7 +4,7 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableOptions")]
 public sealed record TableOptions
 {
-    // Null from a client of an earlier version.
+    // Compatibility(0.2.0): Null from a client of an earlier version.
     [Id(20)]
     private readonly IReadOnlyList<string>? _texts = [];
 

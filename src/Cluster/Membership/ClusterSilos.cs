@@ -67,6 +67,7 @@ public sealed class ClusterSilos
         }
         catch (TypeLoadException old)
         {
+            // Compatibility(0.4.0): Older silos lack this method.
             throw new ClusterException("A silo of an earlier version hands over its replicas only when it stops. Upgrade all silos.", old);
         }
     }

@@ -198,7 +198,7 @@ public sealed class SagaHandle
         }
         catch (TypeLoadException e)
         {
-            // A silo throws this exception for a method that it does not have.
+            // Compatibility(0.4.0): A silo throws this exception for a method that it does not have.
             throw new SagaInterventionException($"A silo of an earlier version cannot {ability}. Upgrade all silos, then repeat this.", e);
         }
     }

@@ -16,7 +16,7 @@ namespace Cluster.Shapes;
 /// </param>
 internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail)
 {
-    /// <summary>The member's name. Versions up to 0.3 stored none.</summary>
+    /// <summary>The member's name. Compatibility(0.3.0): Versions up to 0.3 stored none.</summary>
     public string? Name { get; init; }
 
     /// <summary>The members of an enum.</summary>
@@ -104,7 +104,9 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
         return bytes.ToArray();
     }
 
-    /// <summary>Encodes the names, which <see cref="Encode"/> leaves out, as one more shape. Versions up to 0.3 ignore it.</summary>
+    /// <summary>
+    /// Encodes the names, which <see cref="Encode"/> leaves out, as one more shape. Compatibility(0.3.0): Versions up to 0.3 ignore it.
+    /// </summary>
     public byte[] EncodeNames()
     {
         var parts = Parts.Select(part => string.Join(

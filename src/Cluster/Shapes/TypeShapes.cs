@@ -146,7 +146,9 @@ internal sealed class KnownShape(TypeShape shape)
     /// <summary>The encoded shape that follows a value with no other embedded types.</summary>
     public byte[] Alone => field ??= Encode([this]);
 
-    /// <summary>Whether stored shapes are this one alone. Earlier versions left out its end: the defaults, or also the names.</summary>
+    /// <summary>
+    /// Whether stored shapes are this one alone. Compatibility(0.4.0): Earlier versions left out its end: the defaults, or also the names.
+    /// </summary>
     public bool Describes(ReadOnlySpan<byte> stored) => Alone.AsSpan().StartsWith(stored);
 
     public static byte[] Encode(List<KnownShape> shapes) => shapes.Exists(known => known.NeedsNames)

@@ -30,7 +30,7 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
 /// <param name="Parameters">Its parameters, see <see cref="SqlQuery.ParameterBytes"/>.</param>
 /// <param name="Folder">The base folder for relative paths.</param>
 /// <param name="MaxRows">The maximum number of rows to return.</param>
-/// <param name="TakesPieces">Whether the caller can fetch the result in pieces. Older clients cannot.</param>
+/// <param name="TakesPieces">Whether the caller can fetch the result in pieces. Compatibility(0.1.0): Older clients cannot.</param>
 /// <param name="AsArrow">Whether to return the result in the format of <see cref="SqlArrowTable"/>.</param>
 /// <param name="Number">The sequence number, which lets the grain ignore late messages about an earlier query.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlQuestion")]
@@ -57,7 +57,7 @@ internal sealed record SqlQuestion(
 /// <param name="Error">The error message if the query failed.</param>
 /// <param name="Silo">The name of the silo that ran the query.</param>
 /// <param name="Duration">How long the query took.</param>
-/// <param name="Plan">How the query was distributed; null from older silos.</param>
+/// <param name="Plan">How the query was distributed. Compatibility(0.1.0): Null from older silos.</param>
 /// <param name="Bytes">The total size of the result; 0 if <paramref name="Table"/> is complete.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlAnswer")]
 internal sealed record SqlAnswer(

@@ -19,7 +19,7 @@ public enum StreamState
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStatus")]
 public sealed record StreamStatus
 {
-    // As an array, the field is sent without the name of its type, which earlier clients do not know.
+    // Compatibility(0.2.0): As an array, the field is sent without the name of its type, which earlier clients do not know.
     [Id(20)]
     private readonly StreamOperator[]? _operators;
 

@@ -102,7 +102,7 @@ internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[]
     /// <summary>If the table identifies its columns by ID, the stored name for each ID.</summary>
     public Dictionary<int, string>? FieldIds { get; init; }
 
-    /// <summary>Whether release 0.3.0 reads the table correctly.</summary>
+    /// <summary>Compatibility(0.3.0): Whether older silos read the table correctly.</summary>
     internal bool IsPlain => Stored is null && Array.TrueForAll(Files, file => file is { FirstPosition: null, Deleted: null });
 }
 

@@ -14,6 +14,7 @@ internal static class PipelineJob
     public static async Task<IReadOnlyList<T>> ListAsync<T>(ClusterData data, Node<T> node, CancellationToken cancellationToken)
     {
         var result = await RunAsync(data, node, null, null, false, cancellationToken).ConfigureAwait(false);
+        // Compatibility(0.1.0): Older silos return no items.
         return Unpack<T>(result.Rows
             ?? throw new JobFailedException("The silos have run the pipeline without returning its items: they run an earlier version."));
     }
@@ -80,12 +81,12 @@ internal static class PipelineJob
                 .ConfigureAwait(false);
             root = await queries.ResolveAsync(counted ?? node, root, cancellationToken).ConfigureAwait(false);
 
-            // An older silo would ignore a format that it does not know.
+            // Compatibility(0.2.0): An older silo would ignore a format that it does not know.
             root = format == ItemFormats.Pages && root.Operator == root.Name
                 ? root with { Operator = root.Name + PlanNames.Extended }
                 : root;
 
-            // It would also leave out computed columns.
+            // Compatibility(0.4.0): An older silo would leave out computed columns.
             root = columns?.Computed.Count > 0 ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root;
             var options = new MapReduceOptions
             {

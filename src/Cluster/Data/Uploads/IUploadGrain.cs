@@ -71,7 +71,9 @@ internal static class Builds
     public static bool IsShared(string name) =>
         name.Split('.')[0] is "Cluster" or "Orleans" or "System" or "Microsoft" or "netstandard" or "mscorlib";
 
-    /// <summary>Whether any silo runs jobs but predates uploads. A client's manifest also lists the client, without grains.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): Whether any silo runs jobs but predates uploads. A client's manifest also lists the client, without grains.
+    /// </summary>
     public static bool HasOldSilo(IClusterManifestProvider? manifest) => manifest?.Current.Silos.Values.Any(silo =>
         silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(GrainName))) == true;
 }

@@ -13,7 +13,7 @@ internal sealed class Uploader(IGrainFactory grains)
     /// <summary>The files of loaded assemblies, cached by their module version IDs.</summary>
     private static readonly ConcurrentDictionary<string, List<LocalAssembly>> Programs = [];
 
-    /// <summary>Whether the client knows of a silo of version 0.2 or earlier.</summary>
+    /// <summary>Compatibility(0.2.0): Whether the client knows of a silo of version 0.2 or earlier.</summary>
     public bool HasOldSilo => Builds.HasOldSilo((grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>());
 
     /// <summary>Uploads the assemblies of a plan. If the silos refuse, the result names the first one's file in their folder.</summary>
@@ -102,7 +102,7 @@ internal sealed class Uploader(IGrainFactory grains)
 
     private IUploadGrain Grain()
     {
-        // An old silo cannot even forward the call as a gateway.
+        // Compatibility(0.2.0): An old silo cannot even forward the call as a gateway.
         if (HasOldSilo)
             throw new UploadRefusedException(Builds.OldSilos);
 

@@ -143,7 +143,8 @@ internal sealed record TableRows(
     /// <summary>The name of any query's rows.</summary>
     public const string QueryName = "the query";
 
-    // A silo that forwards a call drops unknown fields. This sentinel column name travels in Dropped, which all silos know.
+    // Compatibility(0.3.0): A silo that forwards a call drops unknown fields.
+    // This sentinel column name travels in Dropped, which all silos know.
     private const string NeedsRevision = "\0revision";
     private const string NeedsSecondRevision = "\0revision 2";
 
@@ -151,11 +152,11 @@ internal sealed record TableRows(
     [Id(4)]
     public int Revision { get; init; }
 
-    /// <summary>False after a silo of revision 1 has forwarded the task.</summary>
+    /// <summary>Compatibility(0.3.0): False after a silo of revision 1 has forwarded the task.</summary>
     [Id(5)]
     public bool IsIntact { get; init; }
 
-    /// <summary>Whether the task had a new setting that an older silo dropped in transit.</summary>
+    /// <summary>Compatibility(0.3.0): Whether the task had a new setting that an older silo dropped in transit.</summary>
     public bool HasLostSettings =>
         (Revision == 0 && Dropped.Contains(NeedsRevision)) || (!IsIntact && Dropped.Contains(NeedsSecondRevision));
 
@@ -252,7 +253,7 @@ internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : Learnin
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
 internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult
 {
-    /// <summary>Null from a silo of an earlier version.</summary>
+    /// <summary>Compatibility(0.3.0): Null from a silo of an earlier version.</summary>
     [Id(2)]
     public string[]? Warnings { get; init; }
 }

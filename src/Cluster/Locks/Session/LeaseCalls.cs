@@ -34,7 +34,7 @@ internal sealed class LeaseCalls(IGrainFactory grains, TimeProvider time)
             }
             catch (TypeLoadException)
             {
-                // The shard is on a silo that does not have this method.
+                // Compatibility(0.3.0): The shard is on a silo that does not have this method.
                 return call.IsPlain ? new(LeaseOutcome.Absent) : throw new LockRefusedException(NeedsUpgrade);
             }
             catch (Exception e) when (e is QuorumUnreachableException || WaitDeadline.IsTransportFailure(e))

@@ -11,7 +11,9 @@ namespace Cluster.Registers.Protocol;
 /// <param name="Seen">The version for a session to record, if a promise has raised it above the value's version.</param>
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
 /// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
-/// <param name="IsDenied">Whether access rules forbid the change. The kind is then NoQuorum, which earlier clients understand.</param>
+/// <param name="IsDenied">
+/// Whether access rules forbid the change. Compatibility(0.2.0): The kind is then NoQuorum, which earlier clients understand.
+/// </param>
 /// <param name="IsOverQuota">Whether the quota forbids the change. The kind is then NoQuorum, too.</param>
 /// <param name="ExpiresAt">When the value expires, in Unix milliseconds.</param>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]

@@ -131,7 +131,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             KeepsOrder = keepsOrder,
         }))).ConfigureAwait(false);
 
-        // A silo of an earlier release writes no stamps, so the others need a run in which they expect none.
+        // Compatibility(0.3.0): An older silo writes no stamps, so the others need a run in which they expect none.
         _olderSilos.UnionWith(active.Where((_, i) => answers[i] is { IsOpen: true, CanKeepOrder: false }));
         if (answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure)
             return await FailAsync(failure).ConfigureAwait(false);

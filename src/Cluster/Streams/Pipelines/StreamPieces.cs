@@ -28,7 +28,9 @@ internal static class StreamPieces
             .Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
     ];
 
-    /// <summary>Adds what versions up to 0.3 left out of a plan's pieces. The code must be that of the plan.</summary>
+    /// <summary>
+    /// Compatibility(0.3.0): Adds what versions up to 0.3 left out of a plan's pieces. The code must be that of the plan.
+    /// </summary>
     public static StreamPlan Describe(StreamPlan plan, StreamCode code) => plan.IsDescribed() ? plan : plan with
     {
         Pieces =

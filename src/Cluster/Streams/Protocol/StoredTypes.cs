@@ -9,8 +9,8 @@ namespace Cluster.Streams.Protocol;
 internal static class StoredTypes
 {
     /// <summary>
-    /// Begins the form of a piece whose state has an earlier build's layout. A silo of version 0.3 drops fields that it does not know when
-    /// it rewrites a plan. It keeps the form, and matches no other build with this one.
+    /// Begins the form of a piece whose state has an earlier build's layout. Compatibility(0.3.0): An older silo drops fields that it does
+    /// not know when it rewrites a plan. It keeps the form, and matches no other build with this one.
     /// </summary>
     private const string LayoutMark = "layout ";
 

@@ -96,8 +96,8 @@ internal sealed record StreamShare
     public string[]? Skipped { get; init; }
 
     /// <summary>
-    /// False while a silo of 0.3.0 or earlier takes part. Otherwise items get stamps where they could lose their order, and a SQL stream
-    /// may spread its state and store it in pieces.
+    /// Compatibility(0.3.0): False while an older silo takes part. Otherwise items get stamps where they could lose their order, and a SQL
+    /// stream may spread its state and store it in pieces.
     /// </summary>
     [Id(20)]
     public bool KeepsOrder { get; init; }
@@ -193,7 +193,7 @@ internal sealed record EpochReport
     [Id(13)]
     public Dictionary<int, SiloClock>? Clocks { get; init; }
 
-    /// <summary>The events that contributed to no result. Earlier releases report only <see cref="Late"/>.</summary>
+    /// <summary>The events that contributed to no result. Compatibility(0.2.0): Earlier releases report only <see cref="Late"/>.</summary>
     [Id(14)]
     public EventCounts Counts { get; init; }
 
@@ -205,11 +205,13 @@ internal sealed record EpochReport
     [Id(16)]
     public string? Silence { get; init; }
 
-    /// <summary>The event time at which the input of <see cref="Silence"/> has stopped. Null from earlier releases.</summary>
+    /// <summary>
+    /// The event time at which the input of <see cref="Silence"/> has stopped. Compatibility(0.2.0): Null from earlier releases.
+    /// </summary>
     [Id(22)]
     public long? SilentClock { get; init; }
 
-    /// <summary>By the silo's clock, when it had the epoch's markers of all silos. 0 from earlier releases.</summary>
+    /// <summary>By the silo's clock, when it had the epoch's markers of all silos. Compatibility(0.3.0): 0 from earlier releases.</summary>
     [Id(30)]
     public long EndedAt { get; init; }
 
@@ -217,7 +219,7 @@ internal sealed record EpochReport
     [Id(20)]
     public int[]? Loading { get; init; }
 
-    /// <summary><see cref="Events"/> by source. Null from earlier releases.</summary>
+    /// <summary><see cref="Events"/> by source. Compatibility(0.2.0): Null from earlier releases.</summary>
     [Id(21)]
     public long[]? SourceEvents { get; init; }
 

@@ -22,7 +22,9 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(5)]
     public Guid Revision { get; init; }
 
-    /// <summary>The version of the defaults that the stream was created with: 0 if it predates this property, otherwise 1.</summary>
+    /// <summary>
+    /// Compatibility(0.2.0): The version of the defaults that the stream was created with: 0 if it predates this property, otherwise 1.
+    /// </summary>
     [Id(6)]
     public int Format { get; init; }
 
@@ -49,13 +51,15 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Unguarded() == other.Unguarded() && Assembly == other.Assembly;
 
-    /// <summary>Renames the root operator so that silos up to version 0.3 reject the plan. They would ignore its state layouts.</summary>
+    /// <summary>
+    /// Compatibility(0.3.0): Renames the root operator so that older silos reject the plan. They would ignore its state layouts.
+    /// </summary>
     public StreamPlan Guarded() => this with { Pipeline = Pipeline.Replace(Root, GuardedRoot, StringComparison.Ordinal) };
 
     /// <summary>The pipeline as its build wrote it.</summary>
     public string Unguarded() => Pipeline.Replace(GuardedRoot, Root, StringComparison.Ordinal);
 
-    /// <summary>Whether the pieces describe their types, which those of versions up to 0.3 do not.</summary>
+    /// <summary>Compatibility(0.3.0): Whether the pieces describe their types, which those of versions up to 0.3 do not.</summary>
     public bool IsDescribed() => Array.Exists(Pieces, piece => piece.Shapes is not null);
 
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);

@@ -77,7 +77,9 @@ internal sealed record StreamRecord
 
     public long Late { get; init; }
 
-    /// <summary>The events that contributed to no result. <see cref="Late"/> also includes the counts of earlier releases.</summary>
+    /// <summary>
+    /// The events that contributed to no result. Compatibility(0.2.0): <see cref="Late"/> also includes the counts of earlier releases.
+    /// </summary>
     public EventCounts Counts { get; init; }
 
     /// <summary>The documents that this record references.</summary>

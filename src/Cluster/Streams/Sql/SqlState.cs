@@ -62,7 +62,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     private long PartialBytes => _state.Where(segment => segment.Kind == SegmentKind.Partial).Sum(segment => (long)segment.Bytes.Length);
 
-    /// <summary>The error for a spread state whose plan has lost the steps that merge the silos' rows.</summary>
+    /// <summary>Compatibility(0.3.0): The error for a spread state whose plan has lost the steps that merge the silos' rows.</summary>
     public static ClusterException PlanCannotSpread(string stream) => new(
         $"A silo of version 0.3 refreshed the stream {stream} while its state was spread over the silos. "
         + "Start it once on a single silo, or drop it and create it again.");
@@ -108,6 +108,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
             && run.Services!.GetRequiredService<ISqlMerger>().CanSpread(node.Settings);
         if (IsSpread && !_canSpread)
         {
+            // Compatibility(0.3.0): An older silo cannot run a spread state, and may have rewritten its plan.
             throw share.KeepsOrder
                 ? PlanCannotSpread(node.Settings.Stream)
                 : new ClusterException($"The state of the stream {node.Settings.Stream} is spread over the silos, which version 0.3 "

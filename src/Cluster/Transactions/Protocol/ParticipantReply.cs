@@ -7,7 +7,9 @@ internal abstract record ParticipantReply(TransactionId Transaction, string Part
 internal sealed record OperationReply(TransactionId Transaction, string Participant, SessionId? Session, int Number, byte[]? Value)
     : ParticipantReply(Transaction, Participant, Session)
 {
-    /// <summary>Whether the requester may borrow the item in this session. Participants of version 0.1.0 never set this.</summary>
+    /// <summary>
+    /// Whether the requester may borrow the item in this session. Compatibility(0.1.0): Older participants never set this.
+    /// </summary>
     public bool CanLend { get; init; }
 }
 

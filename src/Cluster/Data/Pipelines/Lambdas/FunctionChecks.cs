@@ -10,7 +10,9 @@ internal sealed class FunctionChecks
     /// <summary>The first call that depends on the program's culture, or null.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>Whether a function asks for an aggregate that silos of version 0.4 lack. They would silently lose the items.</summary>
+    /// <summary>
+    /// Compatibility(0.4.0): Whether a function asks for an aggregate that older silos lack. They would silently lose the items.
+    /// </summary>
     public bool HasNewAggregates { get; private set; }
 
     /// <summary>Checks the functions of one operator, and the types of its items.</summary>

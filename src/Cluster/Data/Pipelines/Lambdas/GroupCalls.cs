@@ -6,8 +6,9 @@ namespace Cluster.Data.Pipelines;
 internal static class GroupCalls
 {
     /// <summary>
-    /// Whether a function may call an aggregate that version 0.2 lacks. A silo of that version would mistake the missing method for a
-    /// harmless failure on a single item, and lose the item. A function that passes its group to a delegate or a virtual method may.
+    /// Compatibility(0.2.0): Whether a function may call an aggregate that version 0.2 lacks. A silo of that version would mistake the
+    /// missing method for a harmless failure on a single item, and lose the item. A function that passes its group to a delegate or a
+    /// virtual method may.
     /// </summary>
     public static bool MayBeNew(Delegate selector) => CallsOf(selector).Any(called => IsGroup(called.DeclaringType)
         ? IsPick(called) || IsNullableAggregate(called)

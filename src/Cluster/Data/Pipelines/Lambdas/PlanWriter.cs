@@ -15,7 +15,9 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>The user's assemblies that the plan needs, that of its first function first.</summary>
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
 
-    /// <summary>Whether the plan compares times without their kinds. Silos of version 0.2 and the stored keys of streams cannot.</summary>
+    /// <summary>
+    /// Whether the plan compares times without their kinds. Compatibility(0.4.0): Silos of 0.2 and the stored keys of streams cannot.
+    /// </summary>
     public bool IgnoresKinds { get; init; }
 
     /// <summary>Whether a key of the written plan contains a time.</summary>
@@ -39,7 +41,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
     {
         var statics = _checks.Statics.Select(field => field.Value with { Declaring = WriteLocalType(field.Key.DeclaringType!) }).ToList();
 
-        // A silo of version 0.4 would use the initial value of a field that the program may have assigned.
+        // Compatibility(0.4.0): An older silo would use the initial value of a field that the program may have assigned.
         var needsVersion5 = _checks.HasNewAggregates || _checks.Statics.Keys.Any(field => !field.IsInitOnly);
         return new(
             [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))],

@@ -34,7 +34,9 @@ internal sealed record LeaseCall([property: Id(0)] string Name, [property: Id(1)
     [Id(7)]
     public bool IsRelease { get; init; }
 
-    /// <summary>Whether silos of 0.3.0 can serve this call, and can respect its lease after they take over the shard.</summary>
+    /// <summary>
+    /// Compatibility(0.3.0): Whether older silos can serve this call, and can respect its lease after they take over the shard.
+    /// </summary>
     public bool IsPlain => Duration is null && Terms?.Mode is null or LockMode.Exclusive;
 }
 

@@ -39,7 +39,7 @@ internal sealed class StreamSimulation(
     /// <summary>The initial number of silos.</summary>
     public int FirstSilos { get; init; } = 3;
 
-    /// <summary>Selects, by name, the silos that act as those of release 0.3.0, which write no stamps.</summary>
+    /// <summary>Compatibility(0.3.0): Selects, by name, the silos that act as older ones, which write no stamps.</summary>
     public Func<string, bool> IsOlder { get; init; } = _ => false;
 
     /// <summary>The average number of steps between two faults.</summary>

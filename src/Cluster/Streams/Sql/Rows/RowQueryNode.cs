@@ -60,7 +60,9 @@ internal class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
     public override OperatorState Open(long epoch) => new RowQueryState(this, epoch);
 }
 
-/// <summary>A query whose plan <see cref="RowPlan.ReadsClock"/>. Version 0.4 would misread its state, but refuses this node.</summary>
+/// <summary>
+/// A query whose plan <see cref="RowPlan.ReadsClock"/>. Compatibility(0.4.0): An older silo would misread its state, but refuses this node.
+/// </summary>
 internal sealed class TimedRowQueryNode(NodeParts parts) : RowQueryNode(parts);
 
 /// <summary>The view of a <see cref="RowQueryNode"/>.</summary>

@@ -25,7 +25,7 @@ internal sealed class EnlistedResponse : Response
     public static EnlistedResponse Wrap(Response inner, Enlistments enlistments, string silo, bool showsException = false) =>
         new() { _inner = inner, _enlistments = enlistments, Silo = silo, _showsException = showsException };
 
-    /// <summary>The silo that ran the call. Null from a silo of 0.4.0 or earlier, which accepts no calls over links.</summary>
+    /// <summary>The silo that ran the call. Compatibility(0.4.0): Null from an older silo, which accepts no calls over links.</summary>
     [Id(3)]
     public string? Silo { get; private set; }
 
