@@ -39,15 +39,10 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     [InlineData("KnowsNoCaller", false, "no victim was chosen")]
     public void PlantedFault_IsFound(string fault, bool isLate, string symptom, int near = 1)
     {
-        var scenario = (isLate ? DeadlockScenario.Late : new DeadlockScenario()) with { Fault = Enum.Parse<DeadlockFault>(fault) };
+        var correct = isLate ? DeadlockScenario.Late : new DeadlockScenario();
+        var faulty = correct with { Fault = Enum.Parse<DeadlockFault>(fault) };
 
-        var found = Seeds.FindFailure(
-            SeedsUntilFound,
-            world => DeadlockWorld.Run(world, scenario),
-            failure => failure.Message.Contains(symptom, StringComparison.Ordinal),
-            near);
-
-        Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show the fault {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
+        Seeds.AssertFinds(
+            symptom, world => DeadlockWorld.Run(world, faulty), world => DeadlockWorld.Run(world, correct), SeedsUntilFound, near);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Cluster.Simulation.Engine;
 
@@ -14,6 +15,8 @@ internal static class Seeds
     public const string FirstVariable = "CLUSTER_SIMULATION_FIRST";
     public const string SeedVariable = "CLUSTER_SIMULATION_SEED";
     private const int TraceLinesShown = 120;
+
+    private static bool IsReplay => Environment.GetEnvironmentVariable(SeedVariable) is { Length: > 0 };
 
     /// <summary>
     /// Returns the seeds to run: <paramref name="usual"/> in CI, and a tenth of that in a plain <c>dotnet test</c>. A count set in the
@@ -65,31 +68,52 @@ internal static class Seeds
         return total;
     }
 
-    /// <summary>
-    /// Finds a seed from 1 to <paramref name="limit"/> that produces the wanted failure, or returns null. The search starts at
-    /// <paramref name="near"/>, a seed known to have failed, and wraps around. While the protocol is unchanged, the first seed tried fails.
-    /// </summary>
-    public static (ulong Seed, SimulationFailedException Failure)? FindFailure(
-        int limit, Func<World, SeedSummary> scenario, Func<SimulationFailedException, bool> wanted, int near = 1)
+    /// <summary>Requires that each of the events occurred in some run. The replay of a single seed is exempt.</summary>
+    public static void AssertCovered(SeedSummary summary, params IEnumerable<string> events)
     {
+        string[] missing = [.. events.Where(what => summary[what] == 0)];
+        Assert.True(missing is [] || IsReplay, $"No run had: {string.Join(", ", missing)}. The runs had: {summary}");
+    }
+
+    /// <summary>Requires a seed that shows the symptom with the planted fault, and that passes without it.</summary>
+    /// <param name="symptom">A regular expression for the checker's message. The search skips seeds that fail in another way.</param>
+    /// <param name="faulty">The scenario with the fault.</param>
+    /// <param name="correct">The same scenario without the fault.</param>
+    /// <param name="limit">The search covers the seeds from 1 to this one.</param>
+    /// <param name="near">The seed to start at, which has shown the symptom before. The search wraps around.</param>
+    public static void AssertFinds(
+        string symptom, Func<World, SeedSummary> faulty, Func<World, SeedSummary> correct, int limit, int near = 1)
+    {
+        var last = "No seed failed.";
         for (var tried = 0; tried < limit; tried++)
         {
             var seed = (ulong)((near - 1 + tried) % limit) + 1;
-            try
-            {
-                scenario(new World(seed));
-            }
-            catch (SimulationFailedException failure) when (wanted(failure))
-            {
-                return (seed, failure);
-            }
-            catch (SimulationFailedException)
-            {
-                // The run failed with a different symptom. Keep searching.
-            }
+            if (FailureOf(seed, faulty) is not { } failure)
+                continue;
+            last = $"Seed {seed}: {failure}";
+            if (!Regex.IsMatch(failure, symptom))
+                continue;
+
+            TestContext.Current.TestOutputHelper?.WriteLine(last);
+            if (FailureOf(seed, correct) is { } unrelated)
+                throw new SimulationFailedException($"Seed {seed} also fails without the planted fault: {unrelated}");
+            return;
         }
 
-        return null;
+        throw new SimulationFailedException($"None of {limit} seeds showed '{symptom}'. {last}");
+    }
+
+    private static string? FailureOf(ulong seed, Func<World, SeedSummary> scenario)
+    {
+        try
+        {
+            scenario(new World(seed));
+            return null;
+        }
+        catch (SimulationFailedException failure)
+        {
+            return failure.Message;
+        }
     }
 
     private static void Explain(ulong seed, Func<World, SeedSummary> scenario)
@@ -101,9 +125,7 @@ internal static class Seeds
         }
         catch (SimulationFailedException failure)
         {
-            var shown = Environment.GetEnvironmentVariable(SeedVariable) is { Length: > 0 }
-                ? world.TraceLines
-                : world.TraceLines.TakeLast(TraceLinesShown);
+            var shown = IsReplay ? world.TraceLines : world.TraceLines.TakeLast(TraceLinesShown);
             throw new SimulationFailedException(
                 $"Seed {seed}: {failure.Message}{Environment.NewLine}Run it alone with {SeedVariable}={seed}."
                 + $"{Environment.NewLine}{string.Join(Environment.NewLine, shown)}",

@@ -183,6 +183,24 @@ public sealed class WorldTests
         Assert.Contains("seed 17 begins", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void PlantedFault_WithAnotherSymptom_IsNotFound()
+    {
+        var failure = Assert.Throws<SimulationFailedException>(() => Seeds.AssertFinds("lost", Failing("no progress"), _ => new(), 3));
+
+        Assert.Equal("None of 3 seeds showed 'lost'. Seed 3: no progress", failure.Message);
+    }
+
+    [Fact]
+    public void PlantedFault_WhoseSeedFailsWithoutIt_IsNotFound()
+    {
+        var failure = Assert.Throws<SimulationFailedException>(() => Seeds.AssertFinds("lost", Failing("lost"), Failing("a bug"), 3));
+
+        Assert.Equal("Seed 1 also fails without the planted fault: a bug", failure.Message);
+    }
+
+    private static Func<World, SeedSummary> Failing(string message) => _ => throw new SimulationFailedException(message);
+
     private sealed class Inbox : ISimulatedProcess
     {
         public List<object> Messages { get; } = [];

@@ -85,4 +85,19 @@ internal sealed record LockScenario
 
     /// <summary>How long after a silo's death its shards are activated elsewhere.</summary>
     public TimeSpan DetectionTime { get; init; } = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>Returns the correct protocol with the same size, times and injected faults.</summary>
+    public LockScenario WithoutPlantedFault()
+    {
+        var (usual, times) = (new LockScenario(), Times());
+        return this with
+        {
+            Times = () => new LockTimes { Lease = times.Lease, Authority = times.Authority, MaxDrift = times.MaxDrift },
+            Rules = usual.Rules,
+            Storing = usual.Storing,
+            TakeOver = usual.TakeOver,
+            Leaving = usual.Leaving,
+            Answering = usual.Answering,
+        };
+    }
 }

@@ -28,16 +28,8 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds, world => LockWorld.Run(world, new LockScenario()));
 
         output.WriteLine(summary.ToString());
-        if (summary["grants"] > 10_000)
-        {
-            // Verify that the runs covered every kind of fault.
-            foreach (var fault in Enum.GetValues<LockFaults>()
-                .Where(f => f is not (LockFaults.None or LockFaults.All or LockFaults.Storage)))
-            {
-                Assert.True(summary[fault.ToString()] > 0, $"No {fault} happened.");
-            }
-            Assert.True(summary["lost"] > 0 && summary["doubled"] > 0 && summary["refused at resource"] > 0, summary.ToString());
-        }
+        var faults = Enum.GetValues<LockFaults>().Except([LockFaults.None, LockFaults.All, LockFaults.Storage]);
+        Seeds.AssertCovered(summary, ["grants", "lost", "doubled", "refused at resource", .. faults.Select(fault => $"{fault}")]);
     }
 
     [Fact]
@@ -144,14 +136,12 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     {
         var (scenario, symptoms) = PlantedFaults.All[fault];
 
-        var found = Seeds.FindFailure(
-            SeedsUntilFound,
+        Seeds.AssertFinds(
+            string.Join('|', symptoms),
             world => LockWorld.Run(world, scenario),
-            failure => symptoms.Any(symptom => failure.Message.Contains(symptom, StringComparison.Ordinal)),
+            world => LockWorld.Run(world, scenario.WithoutPlantedFault()),
+            SeedsUntilFound,
             Near.GetValueOrDefault(fault, 1));
-
-        Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
     }
 
     [Fact]

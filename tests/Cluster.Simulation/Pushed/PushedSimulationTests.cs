@@ -17,6 +17,6 @@ public sealed class PushedSimulationTests
     [InlineData(PushedFault.AcknowledgesAlone, "never read")]
     [InlineData(PushedFault.KeepsItsLog, "never read")]
     public void BrokenRule_IsFound(PushedFault fault, string symptom) =>
-        Assert.NotNull(Seeds.FindFailure(
-            300, world => new PushedWorld(world, fault).Run(), failure => failure.Message.Contains(symptom, StringComparison.Ordinal)));
+        Seeds.AssertFinds(
+            symptom, world => new PushedWorld(world, fault).Run(), world => new PushedWorld(world, PushedFault.None).Run(), 300);
 }

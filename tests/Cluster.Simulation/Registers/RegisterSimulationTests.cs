@@ -43,16 +43,12 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.TrustsItsDisk, 26)]
     [InlineData(PlantedFault.IgnoresMark, 1323)]
     [InlineData(PlantedFault.IgnoresCutTail, 1625)]
-    internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near)
-    {
-        var found = Seeds.FindFailure(
-            3000,
-            world => RegisterWorld.Run(world, fault, forgets: true),
-            failure => failure.Message.Contains("not linearizable", StringComparison.Ordinal),
-            near);
-        output.WriteLine($"{fault}: seed {found?.Seed}");
-        Assert.NotNull(found);
-    }
+    internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near) => Seeds.AssertFinds(
+        "not linearizable",
+        world => RegisterWorld.Run(world, fault, forgets: true),
+        world => RegisterWorld.Run(world, forgets: true),
+        limit: 3000,
+        near);
 
     [LongTheory]
     [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1161)]
@@ -64,12 +60,13 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]
     internal void PlantedFault_IsFound(PlantedFault fault, string symptom = "not linearizable", int near = 1)
     {
-        var found = Seeds.FindFailure(
-            3000,
-            world => RegisterWorld.Run(world, fault, losesMap: fault == PlantedFault.FoundsWithWhoAnswers),
-            failure => failure.Message.Contains(symptom, StringComparison.Ordinal),
+        var losesMap = fault == PlantedFault.FoundsWithWhoAnswers;
+
+        Seeds.AssertFinds(
+            symptom,
+            world => RegisterWorld.Run(world, fault, losesMap: losesMap),
+            world => RegisterWorld.Run(world, losesMap: losesMap),
+            limit: 3000,
             near);
-        output.WriteLine($"{fault}: seed {found?.Seed}");
-        Assert.NotNull(found);
     }
 }

@@ -97,7 +97,7 @@ internal static class GroupScenario
         }
         catch (InvalidOperationException e)
         {
-            throw new SimulationFailedException(e.Message);
+            throw new SimulationFailedException($"The stream failed: {e.Message}", e);
         }
 
         foreach (var (output, query) in queries.Index())

@@ -16,17 +16,12 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
     }
 
     [LongTheory]
-    [InlineData(nameof(StreamRules.RefillsTops))]
-    [InlineData(nameof(StreamRules.StoresRemovedPairs))]
-    [InlineData(nameof(StreamRules.ExpiresBetweenEvents))]
-    [InlineData(nameof(StreamRules.KeepsEventsAfterExpiry))]
-    public void PlantedFault_IsFound(string rule)
-    {
-        var found = Seeds.FindFailure(2_000, world => GroupScenario.Run(world, new Without(rule)), _ => true, 1);
-
-        Assert.True(found is not null, $"No seed showed that {rule} is broken.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
-    }
+    [InlineData(nameof(StreamRules.RefillsTops), "^top of equal rows")]
+    [InlineData(nameof(StreamRules.StoresRemovedPairs), "^top shops,")]
+    [InlineData(nameof(StreamRules.ExpiresBetweenEvents), "^expiring counts,")]
+    [InlineData(nameof(StreamRules.KeepsEventsAfterExpiry), "^expiring counts,")]
+    public void PlantedFault_IsFound(string rule, string symptom) => Seeds.AssertFinds(
+        symptom, world => GroupScenario.Run(world, new Without(rule)), world => GroupScenario.Run(world, StreamRules.Standard), 2_000);
 
     private sealed class Without(string rule) : StreamRules
     {

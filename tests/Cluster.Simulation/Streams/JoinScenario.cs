@@ -110,7 +110,7 @@ internal sealed class JoinScenario(World world, StreamRules rules)
         }
         catch (InvalidOperationException e)
         {
-            throw new SimulationFailedException(e.Message);
+            throw new SimulationFailedException($"The stream failed: {e.Message}", e);
         }
 
         return simulation;

@@ -28,15 +28,11 @@ public sealed class JoinSimulationTests(ITestOutputHelper output)
     [InlineData("acts at the watermark", "interval")]
     [InlineData("acts at the watermark", "as of changes")]
     [InlineData("reads events before tables", "latest")]
-    public void PlantedFault_IsFound(string fault, string kind)
-    {
-        var found = Seeds.FindFailure(
-            SeedsUntilFound, world => new JoinScenario(world, new Faulty(fault)).Run(kind),
-            failure => failure.Message.StartsWith("pairs", StringComparison.Ordinal));
-
-        Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that the join {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
-    }
+    public void PlantedFault_IsFound(string fault, string kind) => Seeds.AssertFinds(
+        "^pairs:",
+        world => new JoinScenario(world, new Faulty(fault)).Run(kind),
+        world => new JoinScenario(world, StreamRules.Standard).Run(kind),
+        SeedsUntilFound);
 
     private sealed class Faulty(string fault) : StreamRules
     {

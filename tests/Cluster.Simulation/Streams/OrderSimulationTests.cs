@@ -21,6 +21,9 @@ public sealed class OrderSimulationTests
 
     [LongestTheory]
     [MemberData(nameof(Operators))]
-    public void RandomChain_WithoutStamps_IsFoundToDiffer(string last) =>
-        Assert.NotNull(Seeds.FindFailure(50, world => new OrderScenario(world, last).Run(hasStamps: false), _ => true));
+    public void RandomChain_WithoutStamps_IsFoundToDiffer(string last) => Seeds.AssertFinds(
+        last == "shared key" ? "differs from the source table" : "differs from one silo",
+        world => new OrderScenario(world, last).Run(hasStamps: false),
+        world => new OrderScenario(world, last).Run(),
+        limit: 50);
 }

@@ -22,11 +22,11 @@ public sealed class ProcessSimulationTests
     }
 
     [LongTheory]
-    [InlineData(nameof(StreamRules.FiresTimersFirst))]
-    [InlineData(nameof(StreamRules.RestoresTimers))]
-    [InlineData(nameof(StreamRules.StoresFiredTimers))]
-    public void PlantedFault_IsFound(string rule) =>
-        Assert.NotNull(Seeds.FindFailure(2_000, world => Run(world, new Broken(rule)), _ => true, 1));
+    [InlineData(nameof(StreamRules.FiresTimersFirst), @"^visits: .* Missing: \d.* Too many: \d")]
+    [InlineData(nameof(StreamRules.RestoresTimers), @"^visits: .* Missing: \d")]
+    [InlineData(nameof(StreamRules.StoresFiredTimers), @"^visits: .* Missing: \. Too many: \d", 13)]
+    public void PlantedFault_IsFound(string rule, string symptom, int near = 1) =>
+        Seeds.AssertFinds(symptom, world => Run(world, new Broken(rule)), world => Run(world, StreamRules.Standard), 2_000, near);
 
     private static SeedSummary Run(World world, StreamRules rules)
     {

@@ -46,7 +46,7 @@ internal static class StreamScenario
         }
         catch (InvalidOperationException e)
         {
-            throw new SimulationFailedException(e.Message);
+            throw new SimulationFailedException($"The stream failed: {e.Message}", e);
         }
 
         var (all, record) = (inputs, simulation.Record);

@@ -8,6 +8,9 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 40;
     private const int SeedsUntilFound = 2_000;
+    private const string WrongView = "^view:";
+    private const string Lost = @"Missing: \w.* Too many: \.$";
+    private const string Doubled = @"^(?!view).* Missing: \. Too many: \w";
 
     [Fact]
     public void Stream_WhoseSilosAndDriversDie_CountsEachEventOnce()
@@ -19,13 +22,13 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
     }
 
     [LongTheory]
-    [InlineData("reads on before alignment")]
-    [InlineData("publishes before the commit", 68)]
-    [InlineData("takes what belongs to an earlier run", 13)]
-    [InlineData("does not republish after a takeover", 163)]
-    [InlineData("shows what is not committed")]
-    [InlineData("does not fence old drivers")]
-    public void PlantedFault_IsFound(string fault, int near = 1)
+    [InlineData("reads on before alignment", WrongView)]
+    [InlineData("publishes before the commit", Doubled, 68)]
+    [InlineData("takes what belongs to an earlier run", WrongView, 13)]
+    [InlineData("does not republish after a takeover", Lost, 163)]
+    [InlineData("shows what is not committed", WrongView)]
+    [InlineData("does not fence old drivers", Lost, 166)]
+    public void PlantedFault_IsFound(string fault, string symptom, int near = 1)
     {
         var rules = fault switch
         {
@@ -37,11 +40,12 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
             _ => StreamRules.Standard,
         };
 
-        var found = Seeds.FindFailure(
-            SeedsUntilFound, world => StreamScenario.Run(world, rules, isFenced: rules != StreamRules.Standard), _ => true, near);
-
-        Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that the stream {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
+        Seeds.AssertFinds(
+            symptom,
+            world => StreamScenario.Run(world, rules, isFenced: rules != StreamRules.Standard),
+            world => StreamScenario.Run(world, StreamRules.Standard),
+            SeedsUntilFound,
+            near);
     }
 
     private sealed class Unaligned : StreamRules

@@ -1,5 +1,6 @@
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Transactions.Protocol;
+using static Cluster.Simulation.Transactions.Anomalies;
 
 namespace Cluster.Simulation.Transactions;
 
@@ -35,56 +36,53 @@ internal sealed record TransactionFault
     /// <summary>Whether the run always has sequencers, which borrow items as early as possible.</summary>
     public bool Borrows { get; init; }
 
-    /// <summary>The faults by name, each with its expected failure messages.</summary>
-    public static IReadOnlyDictionary<string, (TransactionFault Fault, string[] Symptoms)> All { get; } =
-        new Dictionary<string, (TransactionFault, string[])>
+    /// <summary>The faults by name, each with its symptom.</summary>
+    public static IReadOnlyDictionary<string, (TransactionFault Fault, string Symptom)> All { get; } =
+        new Dictionary<string, (TransactionFault, string)>
         {
-            ["a vote leaves before the promise is durable"] = (With(new Hasty(request => request is not PrepareRequest)), Inconsistent),
+            ["a vote leaves before the promise is durable"] = (With(new Hasty(request => request is not PrepareRequest)), WrongTotal),
             ["reads are confirmed without a look at the register"] =
-                (With(new Hasty(request => request is not ValidateRequest)), Inconsistent),
+                (With(new Hasty(request => request is not ValidateRequest)), DivergentReads),
             ["a commit is reported before it is durable"] =
-                (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), Inconsistent),
-            ["a writer says that it has applied what is not durable"] = (With(new NotifiesEarly()), Inconsistent),
-            ["a commit is forgotten before it is durable"] = (With(new ForgetsEarly()), Inconsistent),
-            ["a commit is forgotten that its coordinator may ask about"] = (With(new ForgetsUnasked()), Inconsistent),
-            ["what others have promised counts before the own promise binds"] = (With(new CountsUnbound()), Inconsistent),
-            ["a promise of who knows all writers is taken for the decision"] = (With(new CountsAlone()), Inconsistent),
-            ["a promise does not show what it is going to write"] = (With(new HidesPromises()), Inconsistent),
-            ["who saw an undecided promise does not wait for it"] = (With(new WaitsForNothing()), Inconsistent),
-            ["an inquiry is answered and the session goes on"] = (With(new InquiryWithoutEnd()), Inconsistent),
-            ["commits are forgotten at once"] = (With(new ForgetsCommits()), Inconsistent),
-            ["a participant in doubt gives up alone"] = (With(new GivesUp()), Inconsistent),
-            ["readers without locks don't look at promises"] = (With(new BlindToPromises()), Inconsistent),
+                (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), DivergentReads),
+            ["a writer says that it has applied what is not durable"] = (With(new NotifiesEarly()), WrongTotal),
+            ["a commit is forgotten before it is durable"] = (With(new ForgetsEarly()), WrongTotal),
+            ["a commit is forgotten that its coordinator may ask about"] = (With(new ForgetsUnasked()), AbortedRead),
+            ["what others have promised counts before the own promise binds"] = (With(new CountsUnbound()), WriteCycle),
+            ["a promise of who knows all writers is taken for the decision"] = (With(new CountsAlone()), WrongTotal),
+            ["a promise does not show what it is going to write"] = (With(new HidesPromises()), WrongTotal),
+            ["who saw an undecided promise does not wait for it"] = (With(new WaitsForNothing()), WrongTotal),
+            ["an inquiry is answered and the session goes on"] = (With(new InquiryWithoutEnd()), WrongTotal),
+            ["commits are forgotten at once"] = (With(new ForgetsCommits()), WrongTotal),
+            ["a participant in doubt gives up alone"] = (With(new GivesUp()), WrongTotal),
+            ["readers without locks don't look at promises"] = (With(new BlindToPromises()), WrongTotal),
             ["snapshots are confirmed without a look at the register"] =
-                (With(new Hasty(request => request is not CheckRequest)), Inconsistent),
-            ["no transaction is wounded"] = (With(new NoWounds()) with { IsCalm = true }, ["no progress"]),
-            ["promises are lost in a restart"] =
-                (new TransactionFault { Load = record => record with { Prepared = default } }, Inconsistent),
+                (With(new Hasty(request => request is not CheckRequest)), DivergentReads),
+            ["no transaction is wounded"] = (With(new NoWounds()) with { IsCalm = true }, NoProgress),
+            ["promises are lost in a restart"] = (new TransactionFault { Load = record => record with { Prepared = default } }, WrongTotal),
             ["remembered commits are lost in a restart"] =
-                (new TransactionFault { Load = record => record with { Committed = default } }, Inconsistent),
-            ["epochs are ignored"] = (new TransactionFault { ChecksStamps = false }, Inconsistent),
-            ["a decision can be changed"] = (new TransactionFault { DecisionsStay = false }, Inconsistent),
-            ["registers are not waited for"] = (new TransactionFault { WaitsForRegisters = false }, Inconsistent),
-            ["what a failed call wrote is committed"] = (new TransactionFault { DropsWhatFailed = false }, Inconsistent),
-            ["one vote is not waited for"] = (With(new OneVoteLess()), Inconsistent),
-            ["readers are not asked before writers prepare"] = (With(new ReadersLast()), Inconsistent),
-            ["the deadline aborts what others can commit"] = (With(new LateAbort()), Inconsistent),
+                (new TransactionFault { Load = record => record with { Committed = default } }, WrongTotal),
+            ["epochs are ignored"] = (new TransactionFault { ChecksStamps = false }, WrongTotal),
+            ["a decision can be changed"] = (new TransactionFault { DecisionsStay = false }, WrongTotal),
+            ["registers are not waited for"] = (new TransactionFault { WaitsForRegisters = false }, WriteSkew),
+            ["what a failed call wrote is committed"] = (new TransactionFault { DropsWhatFailed = false }, AbortedRead),
+            ["one vote is not waited for"] = (With(new OneVoteLess()), WriteCycle),
+            ["readers are not asked before writers prepare"] = (With(new ReadersLast()), AbortedRead),
+            ["the deadline aborts what others can commit"] = (With(new LateAbort()), AbortedRead),
             ["a declared transaction that is asked for again runs again"] =
-                (new TransactionFault { Declared = new ForgetsResults() }, Inconsistent),
+                (new TransactionFault { Declared = new ForgetsResults() }, AppliedTwice),
             ["a late copy of a declared transaction runs again"] =
-                (new TransactionFault { Declared = new BlindToLateCopies() }, Inconsistent),
-            ["a session that was dropped is known again"] = (new TransactionFault { Declared = new ReopensSessions() }, Inconsistent),
+                (new TransactionFault { Declared = new BlindToLateCopies() }, AppliedTwice),
+            ["a session that was dropped is known again"] = (new TransactionFault { Declared = new ReopensSessions() }, AppliedTwice),
             ["what a declared transaction wrote before it threw stays"] =
-                (new TransactionFault { Declared = new KeepsFailures() }, Inconsistent),
-            ["a batch is answered before it is committed"] = (new TransactionFault { Declared = new AnswersEarly() }, Inconsistent),
+                (new TransactionFault { Declared = new KeepsFailures() }, AbortedRead),
+            ["a batch is answered before it is committed"] = (new TransactionFault { Declared = new AnswersEarly() }, DivergentReads),
             ["a sequencer trusts its own list of borrowed items"] =
-                (new TransactionFault { Borrows = true, Declared = new TrustsItsLoans() }, Inconsistent),
-            ["a returned item stays at the home"] = (new TransactionFault { Borrows = true, Declared = new KeepsReturned() }, Inconsistent),
+                (new TransactionFault { Borrows = true, Declared = new TrustsItsLoans() }, WrongTotal),
+            ["a returned item stays at the home"] = (new TransactionFault { Borrows = true, Declared = new KeepsReturned() }, WrongTotal),
             ["a return is younger than who waits for it"] =
-                (new TransactionFault { Borrows = true, IsCalm = true, Declared = new ReturnsYoung() }, ["no progress"]),
+                (new TransactionFault { Borrows = true, IsCalm = true, Declared = new ReturnsYoung() }, NoProgress),
         };
-
-    private static string[] Inconsistent => ["G", "Incompatible", "Duplicate", "Torn", "total", "lost", "which it should not"];
 
     private static TransactionFault With(ParticipantRules rules) => new() { Participant = rules };
 

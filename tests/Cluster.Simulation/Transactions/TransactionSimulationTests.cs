@@ -29,19 +29,15 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     {
         var summary = Seeds.Run(UsualSeeds, world => TransactionWorld.Run(world));
         output.WriteLine(summary.ToString());
-        if (summary["Committed"] > 10_000)
-        {
-            // Verify that the runs covered every case.
-            string[] happenings =
-            [
-                "Unknown", "Aborted Wounded", "Aborted SessionLost", "activations", "double activations", "inquiries", "decisions in doubt",
-                "declared answers", "audits", "snapshots", "Aborted Overtaken", "with registers", "failures that rest on a state",
-                "promises met", "lost", "doubled",
-            ];
-            Assert.All(
-                happenings.Concat(Steps.Select(step => $"crash at {step}")),
-                what => Assert.True(summary[what] > 0, $"There was no {what}."));
-        }
+        Seeds.AssertCovered(
+            summary,
+            "Committed", "Unknown", "Aborted Wounded", "Aborted SessionLost", "activations", "double activations", "inquiries",
+            "decisions in doubt", "declared answers", "audits", "snapshots", "Aborted Overtaken", "with registers",
+            "failures that rest on a state", "promises met", "lost", "doubled");
+
+        // A tenth of the seeds is too few to crash at every step.
+        if (Seeds.Chosen(UsualSeeds).Length >= UsualSeeds)
+            Seeds.AssertCovered(summary, Steps.Select(step => $"crash at {step}"));
     }
 
     [LongFact]
@@ -49,12 +45,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     {
         var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);
         output.WriteLine(summary.ToString());
-        if (summary["declared answers"] > 2_000)
-        {
-            Assert.All(
-                ["recalls", "batches at the home alone", "audits", "snapshots"],
-                what => Assert.True(summary[what] > 0, $"There were no {what}."));
-        }
+        Seeds.AssertCovered(summary, "declared answers", "recalls", "batches at the home alone", "audits", "snapshots");
     }
 
     [Theory]
@@ -71,20 +62,19 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
     {
-        var (broken, symptoms) = TransactionFault.All[fault];
+        var (broken, symptom) = TransactionFault.All[fault];
+        var correct = new TransactionFault { IsCalm = broken.IsCalm, Borrows = broken.Borrows };
 
-        var found = Seeds.FindFailure(
-            3_000,
+        Seeds.AssertFinds(
+            symptom,
             world => TransactionWorld.Run(world, broken),
-            failure => symptoms.Any(symptom => failure.Message.Contains(symptom, StringComparison.Ordinal)),
+            world => TransactionWorld.Run(world, correct),
+            limit: 3_000,
             near: fault switch
             {
-                "a promise of who knows all writers is taken for the decision" => 178,
-                "snapshots are confirmed without a look at the register" => 361,
+                "a promise of who knows all writers is taken for the decision" => 182,
+                "snapshots are confirmed without a look at the register" => 468,
                 _ => 1,
             });
-
-        Assert.True(found is not null, $"3000 seeds did not show that {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
     }
 }

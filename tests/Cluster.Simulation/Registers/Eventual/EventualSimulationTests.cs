@@ -15,14 +15,9 @@ public sealed class EventualSimulationTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(EventualFault.NeverRepairs, "still differ")]
-    [InlineData(EventualFault.IgnoresTokensOnRead, "Session")]
-    [InlineData(EventualFault.IgnoresTokensOnWrite, "Session")]
-    [InlineData(EventualFault.SendsBeforeSync, "")]
-    internal void PlantedFault_IsFound(EventualFault fault, string symptom)
-    {
-        var found = Seeds.FindFailure(
-            3000, world => EventualWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal));
-        output.WriteLine($"{fault}: seed {found?.Seed}, {found?.Failure.Message}");
-        Assert.NotNull(found);
-    }
+    [InlineData(EventualFault.IgnoresTokensOnRead, @"^Session \d+ read")]
+    [InlineData(EventualFault.IgnoresTokensOnWrite, @"^Session \d+ wrote")]
+    [InlineData(EventualFault.SendsBeforeSync, "^The counters show")]
+    internal void PlantedFault_IsFound(EventualFault fault, string symptom) =>
+        Seeds.AssertFinds(symptom, world => EventualWorld.Run(world, fault), world => EventualWorld.Run(world), 3000);
 }

@@ -21,11 +21,6 @@ public sealed class PrefixSimulationTests(ITestOutputHelper output)
     [InlineData(PrefixFault.IgnoresEpochs, "is lost")]
     [InlineData(PrefixFault.IgnoresExpiry, "is lost")]
     [InlineData(PrefixFault.IgnoresRestarts, "is lost", 2070)]
-    internal void PlantedFault_IsFound(PrefixFault fault, string symptom, int near = 1)
-    {
-        var found = Seeds.FindFailure(
-            5000, world => PrefixWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
-        output.WriteLine($"{fault}: seed {found?.Seed}");
-        Assert.NotNull(found);
-    }
+    internal void PlantedFault_IsFound(PrefixFault fault, string symptom, int near = 1) =>
+        Seeds.AssertFinds(symptom, world => PrefixWorld.Run(world, fault), world => PrefixWorld.Run(world), 5000, near);
 }

@@ -24,12 +24,6 @@ public sealed class SweepSimulationTests(ITestOutputHelper output)
     [InlineData(SweepFault.SkipsWeakValues, "lost", 59)]
     [InlineData(SweepFault.MergesBelowFloor, "returned", 35)]
     [InlineData(SweepFault.WritesBelowOrigin, "lost")]
-    internal void PlantedFault_IsFound(SweepFault fault, string symptom, int near = 1)
-    {
-        var found = Seeds.FindFailure(
-            5000, world => SweepWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
-
-        output.WriteLine($"{fault}: seed {found?.Seed}: {found?.Failure.Message}");
-        Assert.NotNull(found);
-    }
+    internal void PlantedFault_IsFound(SweepFault fault, string symptom, int near = 1) =>
+        Seeds.AssertFinds(symptom, world => SweepWorld.Run(world, fault), world => SweepWorld.Run(world), 5000, near);
 }

@@ -1,5 +1,6 @@
 using Cluster.Silo.Registers.Promises;
 using Cluster.Transactions.Protocol;
+using static Cluster.Simulation.Transactions.Anomalies;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
@@ -18,21 +19,23 @@ internal sealed record RegisterTransactionFault
     /// <summary>Whether a decision is kept until all of its promises are settled.</summary>
     public bool RemembersUntilSettled { get; init; } = true;
 
-    public static IReadOnlyDictionary<string, RegisterTransactionFault> All { get; } = new Dictionary<string, RegisterTransactionFault>
-    {
-        ["plain writes pass over promises"] = new() { Promises = new HastyWrites() },
-        ["plain reads show what was there before the promise"] = new() { Promises = new HastyReads() },
-        ["a promise takes the place of another's"] = new() { Promises = new HastyPromises() },
-        ["a promise is broken without a decision"] = new() { Promises = new BreaksAlone() },
-        ["a read rests on a decision without having ended the promise"] = new() { Promises = new AnswersUnsettled() },
-        ["a promise is ended without a look whether it still stands"] = new() { Promises = new SettlesBlindly() },
-        ["what was read is not looked at again"] = new() { Work = new Unchecked() },
-        ["what was read is looked at before all promises stand"] = new() { Work = new ChecksEarly() },
-        ["one promise is not waited for"] = new() { Work = new OnePromiseLess() },
-        ["a promise of which nothing is known counts"] = new() { Work = new Hopeful() },
-        ["a decision can be changed"] = new() { DecisionsStay = false },
-        ["a decision is forgotten while promises stand"] = new() { RemembersUntilSettled = false },
-    };
+    /// <summary>The faults by name, each with its symptom.</summary>
+    public static IReadOnlyDictionary<string, (RegisterTransactionFault Fault, string Symptom)> All { get; } =
+        new Dictionary<string, (RegisterTransactionFault, string)>
+        {
+            ["plain writes pass over promises"] = (new() { Promises = new HastyWrites() }, ReadSkew),
+            ["plain reads show what was there before the promise"] = (new() { Promises = new HastyReads() }, StaleRead),
+            ["a promise takes the place of another's"] = (new() { Promises = new HastyPromises() }, WriteCycle),
+            ["a promise is broken without a decision"] = (new() { Promises = new BreaksAlone() }, WriteCycle),
+            ["a read rests on a decision without having ended the promise"] = (new() { Promises = new AnswersUnsettled() }, PromiseLeft),
+            ["a promise is ended without a look whether it still stands"] = (new() { Promises = new SettlesBlindly() }, AbortedRead),
+            ["what was read is not looked at again"] = (new() { Work = new Unchecked() }, WriteSkew),
+            ["what was read is looked at before all promises stand"] = (new() { Work = new ChecksEarly() }, WriteSkew),
+            ["one promise is not waited for"] = (new() { Work = new OnePromiseLess() }, WriteCycle),
+            ["a promise of which nothing is known counts"] = (new() { Work = new Hopeful() }, WriteCycle),
+            ["a decision can be changed"] = (new() { DecisionsStay = false }, WriteCycle),
+            ["a decision is forgotten while promises stand"] = (new() { RemembersUntilSettled = false }, WriteCycle),
+        };
 
     private sealed class HastyWrites : PromiseRules
     {

@@ -26,24 +26,22 @@ public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
     {
         var summary = Seeds.Run(UsualSeeds, world => RegisterTransactionWorld.Run(world));
         output.WriteLine(summary.ToString());
-        if (summary["committed"] > 10_000)
-        {
-            // Verify that the runs covered every case.
-            string[] happenings =
-                ["aborted", "promises met", "promises broken by others", "plain Done", "plain Mismatch", "plain Unknown", "lost"];
-            Assert.All(
-                happenings.Concat(Steps.Select(step => $"crash at {step}")),
-                what => Assert.True(summary[what] > 0, $"There was no {what}."));
-        }
+        Seeds.AssertCovered(
+            summary,
+            "committed", "aborted", "promises met", "promises broken by others", "plain Done", "plain Mismatch", "plain Unknown", "lost");
+
+        // A tenth of the seeds is too few to crash at every step.
+        if (Seeds.Chosen(UsualSeeds).Length >= UsualSeeds)
+            Seeds.AssertCovered(summary, Steps.Select(step => $"crash at {step}"));
     }
 
     [Theory]
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
     {
-        var found = Seeds.FindFailure(3_000, world => RegisterTransactionWorld.Run(world, RegisterTransactionFault.All[fault]), _ => true);
+        var (broken, symptom) = RegisterTransactionFault.All[fault];
 
-        Assert.True(found is not null, $"3000 seeds did not show that {fault}.");
-        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
+        Seeds.AssertFinds(
+            symptom, world => RegisterTransactionWorld.Run(world, broken), world => RegisterTransactionWorld.Run(world), 3_000);
     }
 }
