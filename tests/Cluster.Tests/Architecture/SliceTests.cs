@@ -44,35 +44,33 @@ public sealed class SliceTests
         .. new[] { "Data", "Sql", "Streams", "Learning", "Graphs" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 
-    public static TheoryData<string> Rooms() => [.. Slices, .. DataHelpers, .. Foundation];
+    public static TheoryData<string> Rooms(string project) => [.. FoldersOf(project)];
 
     [Theory]
-    [MemberData(nameof(Rooms))]
+    [MemberData(nameof(Rooms), "Cluster")]
     public void RoomOfTheClientLibrary_SeesNoUndeclaredSlice(string room) =>
         AssertSeesNoUndeclaredSlice(typeof(ClusterClient).Assembly, "Cluster", room);
 
     [Theory]
-    [MemberData(nameof(Rooms))]
+    [MemberData(nameof(Rooms), "Cluster.Silo")]
     public void RoomOfTheSilo_SeesNoUndeclaredSlice(string room) =>
         // The silo's training code is in the Cluster.Learning namespace, with the estimators.
         AssertSeesNoUndeclaredSlice(
             typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
 
     [Fact]
-    public void Rooms_AreTheSourceFolders()
-    {
-        string[] projects = ["Cluster", "Cluster.Silo"];
-        var folders = projects.SelectMany(project => new DirectoryInfo(Path.Combine(Repository.Root, "src", project)).GetDirectories())
-            .Select(folder => folder.Name)
-            .Except(["bin", "obj", "Background"]); // Background has no namespace of its own.
-
-        Assert.Equal(folders.Order(), Slices.Concat(DataHelpers).Concat(Foundation).Order());
-    }
+    public void Rooms_AreTheSourceFolders() => Assert.Equal(
+        FoldersOf("Cluster").Union(FoldersOf("Cluster.Silo")).Order(), Slices.Concat(DataHelpers).Concat(Foundation).Order());
 
     [Fact]
     public void Rule_ShownAnExistingEdge_FindsIt() =>
         Assert.Contains(
             typeof(ClusterClient), Types.InAssembly(typeof(ClusterClient).Assembly).That().HaveDependencyOn("Cluster.Data").GetTypes());
+
+    private static IEnumerable<string> FoldersOf(string project) =>
+        new DirectoryInfo(Path.Combine(Repository.Root, "src", project)).GetDirectories()
+            .Select(folder => folder.Name)
+            .Except(["bin", "obj", "Background"]); // Background has no namespace of its own.
 
     private static void AssertSeesNoUndeclaredSlice(Assembly assembly, string root, string room)
     {
@@ -82,10 +80,9 @@ public sealed class SliceTests
             .ToArray();
 
         // ResideInNamespace matches prefixes, so `Data` would also match `Database`: the exact name or a dot must follow.
-        var offenders = Types.InAssembly(assembly).That().ResideInNamespaceMatching($@"^{Regex.Escape(root)}\.{room}(\.|$)")
-            .And().HaveDependencyOnAny(undeclared)
-            .GetTypes();
+        PredicateList Members() => Types.InAssembly(assembly).That().ResideInNamespaceMatching($@"^{Regex.Escape(root)}\.{room}(\.|$)");
 
-        Assert.Empty(offenders.Select(type => type.FullName));
+        Assert.NotEmpty(Members().GetTypes());
+        Assert.Empty(Members().And().HaveDependencyOnAny(undeclared).GetTypes().Select(type => type.FullName));
     }
 }

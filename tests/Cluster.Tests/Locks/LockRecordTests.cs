@@ -50,8 +50,9 @@ public sealed class LockRecordTests : IAsyncDisposable
         Assert.True(await TokenAsync(await _cluster.StartClientAsync()) > held.FencingToken);
         await using var leader = await client.Locks.LeaderElection("scheduler").CampaignAsync("me", Token);
 
-        await Assert.ThrowsAnyAsync<Exception>(() => client.Locks.CountDownLatch("latch").TrySetCountAsync(1, Token));
-        await Assert.ThrowsAnyAsync<Exception>(async () => await client.Locks.Barrier("barrier", 2).JoinAsync(Token));
+        var latch = await Assert.ThrowsAsync<IOException>(() => client.Locks.CountDownLatch("latch").TrySetCountAsync(1, Token));
+        var barrier = await Assert.ThrowsAsync<IOException>(() => client.Locks.Barrier("barrier", 2).JoinAsync(Token));
+        Assert.All([latch, barrier], failure => Assert.Equal("The database is away.", failure.Message));
         Assert.Throws<ArgumentException>(() => client.Registers.Get<string>(LockShardRegister.NameOf(Shard)));
     }
 

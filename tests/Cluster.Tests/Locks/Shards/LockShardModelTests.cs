@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Silo.Locks.Protocol;
@@ -23,14 +24,15 @@ public sealed class LockShardModelTests
 
     public static TheoryData<string> Faults => [.. Broken.Keys];
 
-    private static Dictionary<string, (Func<LockTimes> Times, Func<LockRules> Rules)> Broken { get; } = new()
+    /// <summary>The planted faults, each with a regular expression for the message of the check that must notice it.</summary>
+    private static Dictionary<string, (LockTimes Times, LockRules Rules, string Symptom)> Broken { get; } = new()
     {
-        ["the last comes first"] = (() => Times, () => new LastFirst()),
-        ["readers are let in beside a writer"] = (() => Times, () => new AnythingGoes()),
-        ["a token is given twice"] = (() => Times, () => new TokenTwice()),
-        ["a new activation grants at once"] = (() => Times, () => new NoRecovery()),
-        ["a new activation does not wait for those who are away"] = (() => new ShortWait(), () => LockRules.Standard),
-        ["a lease is taken away early"] = (() => new EarlyEnd(), () => LockRules.Standard),
+        ["the last comes first"] = (Times, new LastFirst(), @"holders of lock \d are \[\d+\], but the model has \[\d+\]"),
+        ["readers are let in beside a writer"] = (Times, new AnythingGoes(), @"holders of lock \d are \[\d+ \d+\], but"),
+        ["a token is given twice"] = (Times, new TokenTwice(), "came after token"),
+        ["a new activation grants at once"] = (Times, new NoRecovery(), "hold at once"),
+        ["a new activation does not wait for those who are away"] = (new ShortWait(), LockRules.Standard, "hold at once"),
+        ["a lease is taken away early"] = (new EarlyEnd(), LockRules.Standard, @"holders of lock \d are \[\], but the model has \[\d"),
     };
 
     [LongFact]
@@ -41,9 +43,16 @@ public sealed class LockShardModelTests
     [MemberData(nameof(Faults))]
     public void Model_HeldAgainstABrokenRule_FindsIt(string fault)
     {
-        var (times, rules) = Broken[fault];
-        Assert.ThrowsAny<Exception>(
-            () => Steps.Sample(steps => ShardRun.Play(steps, times(), rules()), iter: 2_000, threads: 1, print: Print));
+        var (times, rules, symptom) = Broken[fault];
+        var random = new PCG(stream: 1, seed: 2);
+
+        var found = Enumerable.Range(0, 2_000).Select(_ => Steps.Generate(random, null, out var _)).FirstOrDefault(Shows);
+
+        Assert.True(found is not null, $"No steps showed '{symptom}'.");
+        ShardRun.Play(found, Times, LockRules.Standard);
+
+        bool Shows(ShardStep[] steps) =>
+            Record.Exception(() => ShardRun.Play(steps, times, rules)) is { } failure && Regex.IsMatch(failure.Message, symptom);
     }
 
     private static Gen<ShardStep> Of(ShardStepKind kind) => Gen.Int[0, 20].Select(which => new ShardStep(kind, which, 0, false));

@@ -206,26 +206,33 @@ internal sealed class ShardRun : ILockShardHost
 
     private void Check()
     {
-        foreach (var client in _clients.Where(c => !c.IsSilent))
-        {
-            Assert.Equal(
-                _model.ClaimsOf(client.Number).Select(c => (c.Id, c.Holds)),
-                client.Link.Claims.Select(c => (c.Id, c.State == ClaimState.Held)));
-        }
-
         for (var name = 0; name < Names; name++)
         {
-            var queue = _shard.Locks().FirstOrDefault(q => q.Key.Name == $"{name}");
-            Assert.Equal(
-                _model.Queue(name).Where(c => c.Holds).Select(c => c.Id).Order(), (queue?.Holders ?? []).Select(c => c.Id).Order());
-            Assert.Equal(_model.Queue(name).Where(c => !c.Holds).Select(c => c.Id), (queue?.Waiters ?? []).Select(c => c.Id));
-
             // Independently of the model, no two clients may believe that they hold conflicting locks, even if they are silent.
             var holders = _clients.Where(c => _now < c.Link.HeldUntil).SelectMany(c => c.Link.Claims)
                 .Where(c => c.State == ClaimState.Held && c.Terms.Name == $"{name}").ToList();
             Assert.True(
                 holders.Count < 2 || holders.TrueForAll(c => c.Mode == LockMode.Shared), $"{string.Join(" and ", holders)} hold at once");
+
+            var queue = _shard.Locks().FirstOrDefault(q => q.Key.Name == $"{name}");
+            var model = _model.Queue(name).ToLookup(c => c.Holds, c => c.Id);
+            Compare($"The holders of lock {name}", model[true].Order(), (queue?.Holders ?? []).Select(c => c.Id).Order());
+            Compare($"The waiters of lock {name}", model[false], (queue?.Waiters ?? []).Select(c => c.Id));
         }
+
+        foreach (var client in _clients.Where(c => !c.IsSilent))
+        {
+            Compare(
+                $"The claims of client {client.Number}",
+                _model.ClaimsOf(client.Number).Select(c => (c.Id, c.Holds)),
+                client.Link.Claims.Select(c => (c.Id, c.State == ClaimState.Held)));
+        }
+    }
+
+    private static void Compare<T>(string what, IEnumerable<T> model, IEnumerable<T> actual)
+    {
+        if (!model.SequenceEqual(actual))
+            Assert.Fail($"{what} are [{string.Join(' ', actual)}], but the model has [{string.Join(' ', model)}]");
     }
 
     private void CheckToken(Claim claim)

@@ -3,6 +3,7 @@ namespace Cluster.Tests.Storage.Log;
 /// <summary>Crashes the log at every operation, on a disk that loses, tears and reorders unsynced writes.</summary>
 public sealed class LogCrashTests
 {
+    private const string LostRecords = "records were acknowledged and";
     private static readonly int Seeds = SampleSize.Of(300);
 
     [Fact]
@@ -32,27 +33,23 @@ public sealed class LogCrashTests
     }
 
     [Theory]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task Recovery_WhenSyncsDoNothing_IsFoundToLoseRecords(bool ignoreFileSync, bool ignoreDirectorySync)
+    [InlineData(true, false, "is damaged at offset")]
+    [InlineData(false, true, LostRecords)]
+    public async Task Recovery_WhenSyncsDoNothing_IsFoundToLoseRecords(bool ignoreFileSync, bool ignoreDirectorySync, string symptom)
     {
-        var found = 0;
-        for (var seed = 0; seed < Seeds; seed++)
-        {
-            var disk = new SimulatedDisk { IgnoreFileSync = ignoreFileSync, IgnoreDirectorySync = ignoreDirectorySync };
-            found += await FindsViolationAsync(() => RunAsync(disk, seed)) ? 1 : 0;
-        }
+        var found = await FindSeedAsync(
+            symptom,
+            seed => RunAsync(new SimulatedDisk { IgnoreFileSync = ignoreFileSync, IgnoreDirectorySync = ignoreDirectorySync }, seed));
 
-        Assert.True(found > 0, "A disk that never syncs passed for a good one: the scenario cannot see lost records.");
+        await RunAsync(new SimulatedDisk(), found);
     }
 
     [Fact]
     public async Task Recovery_ThatTrustsWhatItReadsAfterAFailedSync_IsFoundToLoseRecords()
     {
-        var found = 0;
-        for (var seed = 0; seed < Seeds; seed++)
-            found += await FindsViolationAsync(() => RunWithFailedSyncAsync(seed, recoveryWritesNothing: true)) ? 1 : 0;
-        Assert.True(found > 0, "The scenario cannot see that pages were marked clean by a failed sync.");
+        var found = await FindSeedAsync(LostRecords, seed => RunWithFailedSyncAsync(seed, recoveryWritesNothing: true));
+
+        await RunWithFailedSyncAsync(found, recoveryWritesNothing: false);
     }
 
     private static async Task RunAsync(SimulatedDisk disk, int seed, int? crashAt = null)
@@ -90,16 +87,15 @@ public sealed class LogCrashTests
         return disk.SyncFailed;
     }
 
-    private static async Task<bool> FindsViolationAsync(Func<Task> run)
+    private static async Task<int> FindSeedAsync(string symptom, Func<int, Task> run)
     {
-        try
+        for (var seed = 0; seed < Seeds; seed++)
         {
-            await run();
-            return false;
+            var failure = await Record.ExceptionAsync(() => run(seed));
+            if (failure?.Message.Contains(symptom, StringComparison.Ordinal) == true)
+                return seed;
         }
-        catch (Exception exception) when (exception is LogModelException or Silo.Storage.Log.LogCorruptException)
-        {
-            return true;
-        }
+
+        throw new InvalidOperationException($"None of {Seeds} seeds showed '{symptom}'.");
     }
 }
