@@ -7,6 +7,7 @@ namespace Cluster.Contracts.Interleaving;
 internal static class Schedule
 {
     private const int StepsToTheEnd = 100_000;
+    private const int SchedulesUntilFound = 20_000;
 
     /// <summary>Returns the number of schedules to try: the usual count, times CLUSTER_LOCK_SCHEDULES if it is set.</summary>
     public static int Times(int usual) =>
@@ -18,27 +19,29 @@ internal static class Schedule
     public static Gen<(int Strand, int Fate, int Dice)[]> Any { get; } = Gen.Select(Gen.Int[0, 1000], Gen.Int[0, 99], Gen.Int[0, 99])
         .Array[0, 150];
 
-    /// <summary>Returns whether any schedule exposes a planted fault. Stops at the first that does, without shrinking it.</summary>
-    /// <param name="schedules">The number of schedules to try.</param>
-    /// <param name="run">Runs the model under a schedule.</param>
+    /// <summary>Requires a schedule that shows the symptom with the planted fault, and that passes without it.</summary>
+    /// <param name="symptom">A part of the check's message. The search skips schedules that fail in another way.</param>
+    /// <param name="faulty">Runs the model with the fault.</param>
+    /// <param name="correct">Runs the model without the fault.</param>
     /// <param name="near">The schedule to try first, which found the fault before. Earlier ones are tried last.</param>
-    public static bool FindsTheFault(int schedules, Action<(int Strand, int Fate, int Dice)[]> run, int near = 0)
+    public static void AssertFinds(
+        string symptom,
+        Action<(int Strand, int Fate, int Dice)[]> faulty,
+        Action<(int Strand, int Fate, int Dice)[]> correct,
+        int near = 0)
     {
-        return Numbered(schedules).Skip(near).Any(Breaks) || Numbered(near).Any(Breaks);
-
-        bool Breaks((int Number, (int Strand, int Fate, int Dice)[] Choices) schedule)
+        foreach (var (number, choices) in Numbered(SchedulesUntilFound).Skip(near).Concat(Numbered(near)))
         {
-            try
+            var failure = Record.Exception(() => faulty(choices))?.GetBaseException();
+            if (failure?.Message.Contains(symptom, StringComparison.Ordinal) == true)
             {
-                run(schedule.Choices);
-                return false;
-            }
-            catch (InvalidOperationException)
-            {
-                TestContext.Current.TestOutputHelper?.WriteLine($"Schedule {schedule.Number} shows the fault.");
-                return true;
+                TestContext.Current.TestOutputHelper?.WriteLine($"Schedule {number}: {failure.Message}");
+                correct(choices);
+                return;
             }
         }
+
+        Assert.Fail($"None of {SchedulesUntilFound} schedules showed '{symptom}'.");
     }
 
     /// <summary>

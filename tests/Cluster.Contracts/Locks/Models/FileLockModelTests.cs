@@ -28,12 +28,17 @@ public sealed class FileLockModelTests
 
     /// <summary>The checks must detect planted faults: excessive clock drift, and a rename that succeeds twice.</summary>
     [Fact]
-    public void FileLock_WithDriftBeyondTheBound_FailsTheCheck() =>
-        Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, [0.5, 1, 3], new Folder()), near: 99));
+    public void FileLock_WithDriftBeyondTheBound_FailsTheCheck() => Schedule.AssertFinds(
+        "hold the lock at once",
+        choices => Run(choices, [0.5, 1, 3], new Folder()),
+        choices => Run(choices, [1, 1, 1], new Folder()),
+        near: 99);
 
     [Fact]
-    public void FileLock_OverRenamesThatAreNotAtomic_FailsTheCheck() =>
-        Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, [1, 1, 1], new Folder { RenamesAreAtomic = false })));
+    public void FileLock_OverRenamesThatAreNotAtomic_FailsTheCheck() => Schedule.AssertFinds(
+        "was given twice",
+        choices => Run(choices, [1, 1, 1], new Folder { RenamesAreAtomic = false }),
+        choices => Run(choices, [1, 1, 1], new Folder()));
 
     private static void Run((int Strand, int Fate, int Dice)[] choices, double[] rates, Folder folder, bool checkHolders = true)
     {
@@ -132,7 +137,7 @@ public sealed class FileLockModelTests
             if (!folder.Owners.TryGetValue(token, out var text))
                 return false;
             var beat = FileLockOwner.WriteBeat(count);
-            folder.Owners[token] = beat + text[beat.Length..];
+            folder.Owners[token] = beat + text[Math.Min(beat.Length, text.Length)..];
             return true;
         }
 

@@ -21,8 +21,11 @@ public sealed class SharedLockModelTests
 
     /// <summary>The check must detect a planted fault: a compare-and-swap that is a separate read and write.</summary>
     [Fact]
-    public void SharedLock_OverMemoryThatIsNotAtomic_FailsTheCheck() =>
-        Assert.True(Schedule.FindsTheFault(5000, choices => Run(choices, killsPerHundred: 3, isAtomic: false), near: 1));
+    public void SharedLock_OverMemoryThatIsNotAtomic_FailsTheCheck() => Schedule.AssertFinds(
+        "was given twice",
+        choices => Run(choices, killsPerHundred: 3, isAtomic: false),
+        choices => Run(choices, killsPerHundred: 3, isAtomic: true),
+        near: 11);
 
     [Fact]
     public void Queue_OfThreeWhoCameOneAfterTheOther_IsServedInThatOrder()

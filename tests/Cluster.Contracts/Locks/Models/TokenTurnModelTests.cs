@@ -30,12 +30,17 @@ public sealed class TokenTurnModelTests
 
     /// <summary>The checks must detect planted faults: a queue with several active consumers, and one that loses messages.</summary>
     [LongestFact]
-    public void TokenTurn_AtABrokerThatServesSeveralAtOnce_FailsTheCheck() =>
-        Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { ServesAll = true }), near: 3));
+    public void TokenTurn_AtABrokerThatServesSeveralAtOnce_FailsTheCheck() => Schedule.AssertFinds(
+        "was given twice",
+        choices => Run(choices, new ModelBroker { ServesAll = true }),
+        choices => Run(choices, new ModelBroker()),
+        near: 6);
 
     [Fact]
-    public void TokenTurn_AtABrokerThatForgets_FailsTheCheck() =>
-        Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { Forgets = true })));
+    public void TokenTurn_AtABrokerThatForgets_FailsTheCheck() => Schedule.AssertFinds(
+        "had been given",
+        choices => Run(choices, new ModelBroker { Forgets = true }),
+        choices => Run(choices, new ModelBroker()));
 
     [Fact]
     public void TokenTurn_ReturnedToken_IsNotUsedAgain()
