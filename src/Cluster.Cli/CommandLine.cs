@@ -6,6 +6,7 @@ using Cluster.Cli.Certificates;
 using Cluster.Cli.Connection;
 using Cluster.Cli.Files;
 using Cluster.Cli.Graphs;
+using Cluster.Cli.Help;
 using Cluster.Cli.Jobs;
 using Cluster.Cli.Learning;
 using Cluster.Cli.Locks;
@@ -24,44 +25,40 @@ namespace Cluster.Cli;
 internal sealed class CommandLine(Terminal terminal)
 {
     /// <summary>Disables response files, so that an argument can begin with @.</summary>
-    private static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null };
+    public static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null };
+
+    /// <summary>The names of each noun. Any of them selects its command.</summary>
+    private static readonly string[][] Nouns =
+    [
+        ["certificate", "certificates"], ["file", "files"], ["graph", "graphs"], ["job", "jobs"], ["kind", "kinds"], ["lock", "locks"],
+        ["log", "logs"], ["model", "models"], ["register", "registers"], ["saga", "sagas"], ["schedule", "schedules"],
+        ["stream", "streams"], ["table", "tables"], ["transaction", "transactions", "tx"],
+    ];
 
     public Terminal Terminal { get; } = terminal;
 
     /// <summary>All commands with their options.</summary>
     public RootCommand Root => field ??= CreateRoot(
-    [
-        new UpCommand(),
-        new StatusCommand(),
-        new ScaleCommand(),
-        new LeaveCommand(),
-        new LogsCommand(),
-        ResourceActionCommand.Start(),
-        ResourceActionCommand.Stop(),
-        ResourceActionCommand.Restart(),
-        new DownCommand(),
-        new EnvCommand(),
-        new CertificatesCommand(),
-        new BackupCommand(),
-        new BackupsCommand(),
-        new RestoreCommand(),
-        new RecoverCommand(),
-        new FilesCommand(),
-        new WordCountCommand(),
-        new JobsCommand(),
-        new JobCommand(),
-        new SqlCommand(),
-        new LearningCommand(),
-        new GraphCommand(),
-        new LockCommand(),
-        new RegisterCommand(),
-        new SagaCommand(),
-        new ScheduleCommand(),
-        new StreamsCommand(),
-        new MirrorCommand(),
-        new TransactionCommand(),
-        new VersionCommand(),
-    ]);
+        new(
+            "Run a cluster",
+            [
+                new UpCommand(), new StatusCommand(), new LogsCommand(), new ScaleCommand(), ResourceActionCommand.Start(),
+                ResourceActionCommand.Stop(), ResourceActionCommand.Restart(), new DownCommand(), new EnvCommand(),
+            ]),
+        new(
+            "Work with data",
+            [
+                new SqlCommand(), new TablesCommand(), new FilesCommand(), new StreamsCommand(), new MirrorCommand(), new JobsCommand(),
+                new WordCountCommand(), new LearningCommand(), new GraphCommand(),
+            ]),
+        new("Coordinate", [new LockCommand(), new RegisterCommand(), new TransactionCommand(), new SagaCommand(), new ScheduleCommand()]),
+        new(
+            "Maintain a cluster",
+            [
+                new BackupCommand(), new BackupsCommand(), new RestoreCommand(), new RecoverCommand(), new LeaveCommand(),
+                new CertificatesCommand(),
+            ]),
+        new("Set up the CLI", [new CompletionCommand(), new VersionCommand()]));
 
     /// <summary>Connects to the silos. Tests substitute their own cluster.</summary>
     public Func<ClusterLocation, TextWriter?, CancellationToken, Task<ClusterConnection>> ConnectAsync { get; init; } =
@@ -110,16 +107,20 @@ internal sealed class CommandLine(Terminal terminal)
     {
         Command? frequent = args.FirstOrDefault() switch
         {
-            "register" => new RegisterCommand(),
-            "lock" => new LockCommand(),
+            "register" or "registers" => new RegisterCommand(),
+            "lock" or "locks" => new LockCommand(),
             "status" => new StatusCommand(),
             _ => null,
         };
-        var parsed = frequent is null ? null : CreateRoot([frequent]).Parse(args, Parsing);
-        return parsed is { Errors.Count: 0 } ? parsed : Root.Parse(args, Parsing);
+        var parsed = frequent is null ? null : CreateRoot(new CommandGroup("", [frequent])).Parse(args, Parsing);
+        if (parsed is { Errors.Count: 0 })
+            return parsed;
+
+        parsed = Root.Parse(args, Parsing);
+        return BackupsCommand.FromSingular(parsed) is { } plural ? Root.Parse(plural, Parsing) : parsed;
     }
 
-    private RootCommand CreateRoot(Command[] commands)
+    private RootCommand CreateRoot(params CommandGroup[] groups)
     {
         var root = new RootCommand("Runs a cluster on this machine, monitors and scales it, and runs jobs on it.")
         {
@@ -127,19 +128,27 @@ internal sealed class CommandLine(Terminal terminal)
             GlobalOptions.Verbose,
             GlobalOptions.Data,
         };
-        Array.ForEach(commands, root.Subcommands.Add);
-        SetActions(root);
+        foreach (var command in groups.SelectMany(group => group.Commands))
+            root.Add(command);
+
+        Prepare(root);
         foreach (var help in root.Options.OfType<HelpOption>())
-            help.Action = new HelpWithExamples((HelpAction)help.Action!);
+            help.Action = new HelpWithExamples((HelpAction)help.Action!, groups);
 
         return root;
     }
 
-    private void SetActions(Command command)
+    private void Prepare(Command command)
     {
         foreach (var child in command.Subcommands)
         {
-            SetActions(child);
+            Prepare(child);
+            foreach (var name in Array.Find(Nouns, names => names.Contains(child.Name)) ?? [])
+            {
+                if (name != child.Name)
+                    child.Aliases.Add(name);
+            }
+
             if (child is CliCommand runnable)
                 child.SetAction((parsed, cancellationToken) => runnable.RunAsync(new CommandContext(this, parsed), cancellationToken));
         }

@@ -72,7 +72,8 @@ internal sealed class Interruption : IDisposable
     private void Send(int signal)
     {
         // A terminal sends keyboard signals to the child too, and so does the Windows console.
-        if (_child is { } child && !OperatingSystem.IsWindows() && !(signal is Signals.Interrupt or Signals.Quit && _terminalAttached))
+        var isFromKeyboard = signal is Signals.Interrupt or Signals.Quit && _terminalAttached;
+        if (_child is { } child && !OperatingSystem.IsWindows() && !isFromKeyboard)
             Signals.Send(child, signal);
     }
 }

@@ -53,7 +53,7 @@ internal static partial class TypedWords
         var names = UsageError.Options(parsed.CommandResult).Select(option => option.Name)
             .Concat(parsed.CommandResult.Command.Arguments.Select(argument => argument.Name)).ToList();
         return names.Find(name => name.Replace("-", "").Equals(parameter, StringComparison.OrdinalIgnoreCase))
-            ?? (Others.TryGetValue(parameter, out var other) && names.Contains(other) ? other : null);
+            ?? names.Find(name => name == Others.GetValueOrDefault(parameter));
     }
 
     /// <summary>A method of a grain and the grain it was called on, as the client library names them.</summary>

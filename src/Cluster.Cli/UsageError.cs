@@ -47,7 +47,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
         }
 
         return command.Command.Action is null
-            ? new(path, $"'{path}' needs a command: {string.Join(", ", command.Command.Subcommands.Select(child => child.Name))}.", "")
+            ? new(path, $"'{path}' needs a command: {string.Join(", ", Shown(command.Command).Select(child => child.Name))}.", "")
             : new(path, string.Join(" ", parsed.Errors.Select(Describe).Distinct()), "");
     }
 
@@ -88,7 +88,9 @@ internal sealed record UsageError(string Command, string Message, string Questio
         word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsAsciiLetter(first);
 
     private static IEnumerable<string> Paths(Command command, string path) =>
-        command.Subcommands.SelectMany(child => Paths(child, $"{path} {child.Name}").Prepend($"{path} {child.Name}"));
+        Shown(command).SelectMany(child => Paths(child, $"{path} {child.Name}").Prepend($"{path} {child.Name}"));
+
+    private static IEnumerable<Command> Shown(Command command) => command.Subcommands.Where(child => !child.Hidden);
 
     private static string Describe(ParseError error)
     {
@@ -116,7 +118,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
     }
 
     /// <summary>An option's allowed values, if they are restricted.</summary>
-    private static IReadOnlyList<string> Values(Option option)
+    public static IReadOnlyList<string> Values(Option option)
     {
         var values = option.GetCompletions(CompletionContext.Empty).Select(value => value.Label);
         return [.. option.ValueType.IsEnum ? values.Select(JsonNamingPolicy.CamelCase.ConvertName) : values];

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Cluster.Backup;
 using Cluster.Cli.Json;
 
@@ -12,6 +13,19 @@ internal sealed class BackupsCommand : Command
         Add(new BackupsListCommand(checks: false));
         Add(new BackupsListCommand(checks: true));
         Add(new BackupsRestoreCommand());
+    }
+
+    /// <summary>
+    /// Returns the arguments of <c>backups list</c> for <c>backup list</c>, and null for any other command line. The singular cannot be an
+    /// alias, because <c>backup FILE</c> is a command of its own.
+    /// </summary>
+    public static string[]? FromSingular(ParseResult parsed)
+    {
+        var command = parsed.CommandResult;
+        var file = command.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens).FirstOrDefault()?.Value;
+        return command.Command is BackupCommand && new BackupsCommand().Subcommands.Any(verb => verb.Name == file)
+            ? [.. parsed.Tokens.Select(token => token == command.IdentifierToken ? "backups" : token.Value)]
+            : null;
     }
 }
 

@@ -17,9 +17,10 @@ internal sealed class JobsCommand : CliCommand
         CustomParser = IntegerParser.InRange("--limit", 1, 1000),
     };
 
-    public JobsCommand() : base("jobs", "Lists recent jobs, newest first.")
+    public JobsCommand() : base("jobs", "Lists recent jobs, or runs, shows or cancels one. The newest are listed first.")
     {
         Add(_limit);
+        Add(new JobRunCommand());
         Add(new JobShowCommand());
         Add(new JobCancelCommand());
         Add(new JobRerunCommand());

@@ -68,6 +68,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(IReadOnlyList<SagaStepRun>))]
 [JsonSerializable(typeof(SortedDictionary<string, string>))]
 [JsonSerializable(typeof(SqlStatementResult))]
+[JsonSerializable(typeof(IReadOnlyList<SqlTableInfo>))]
 [JsonSerializable(typeof(StatusDocument))]
 [JsonSerializable(typeof(StreamStatus))]
 [JsonSerializable(typeof(DeadLetter))]
@@ -97,6 +98,7 @@ internal sealed partial class CliJson : JsonSerializerContext
             new JsonStringEnumConverter<SagaState>(),
             new JsonStringEnumConverter<SagaStepKind>(),
             new JsonStringEnumConverter<SagaStepState>(),
+            new JsonStringEnumConverter<SqlTableKind>(),
             new JsonStringEnumConverter<StreamOperatorKind>(),
             new JsonStringEnumConverter<StreamState>(),
             new JsonStringEnumConverter<TableCopyState>(),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Cluster.LocalHosting.Control;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Resources;
 
@@ -11,7 +12,7 @@ internal static class ResourceArgument
 
     public static Argument<string> Create(string name, string description, Func<ResourceStatus, IEnumerable<string>>? candidates = null)
     {
-        var argument = new Argument<string>(name) { Description = description };
+        var argument = new Argument<string>(name) { Description = description, HelpName = name };
         argument.CompletionSources.Add(_ => Running(candidates ?? (r => [r.Name])));
         return argument;
     }
@@ -43,7 +44,8 @@ internal static class ResourceArgument
 
             using var control = new ControlClient(info);
             using var deadline = new CancellationTokenSource(CompletionTimeout);
-            return [.. control.GetResourcesAsync(deadline.Token).GetAwaiter().GetResult().SelectMany(candidates).Distinct()];
+            var resources = control.GetResourcesAsync(deadline.Token).GetAwaiter().GetResult();
+            return [.. resources.Where(resource => !resource.IsEmbedded()).SelectMany(candidates).Distinct()];
         }
         catch (Exception e) when (e is ControlException or OperationCanceledException)
         {

@@ -1,4 +1,5 @@
 using Cluster.LocalHosting.Control;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Resources;
@@ -13,7 +14,7 @@ internal static class ResourceTable
         if (reasons)
             table.AddColumn(PlainTable.Column("REASON"));
 
-        foreach (var resource in resources)
+        foreach (var resource in resources.MergeEmbedded())
         {
             var cells = new List<Text>
             {

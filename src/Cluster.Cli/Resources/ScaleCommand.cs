@@ -7,7 +7,9 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>cluster scale GROUP N</c>: changes the number of running replicas.</summary>
 internal sealed class ScaleCommand : CliCommand
 {
-    private readonly Argument<string> _group = ResourceArgument.Create("GROUP", "The group of replicas, such as silo.", r => [r.Group]);
+    private readonly Argument<string> _group =
+        ResourceArgument.Create("GROUP", "The group of replicas, such as silo.", r => r.Group == r.Name ? [] : [r.Group]);
+
     private readonly Argument<int> _count = new("N")
     {
         Description = "The desired number of replicas.",

@@ -113,7 +113,8 @@ internal sealed class SqlCommand : CliCommand
             return null;
         }
 
-        query.MaxRows = context.Arguments.GetValue(_limit) ?? (asCsv || context.Json ? null : ShownRows);
+        var isForPrograms = asCsv || context.Json;
+        query.MaxRows = context.Arguments.GetValue(_limit) ?? (isForPrograms ? null : ShownRows);
         var table = await client.Sql.QueryAsync(query, cancellationToken);
         if (context.Json)
         {
@@ -140,6 +141,7 @@ internal sealed class SqlCommand : CliCommand
 
         if (context.Arguments.GetValue(_plan))
         {
+            // Compatibility(0.1.0): its silos report no plan.
             foreach (var line in table.Plan is { } plan
                 ? PlanText.Lines(plan)
                 : ["The silos run an older version, which does not report query plans."])

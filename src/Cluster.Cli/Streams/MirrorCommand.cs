@@ -64,7 +64,8 @@ internal sealed class MirrorCommand : CliCommand
             if (status.Epoch > copied || (copied is not null && status.Copies.Count > 0))
                 return Checked(status, [.. _options.CopiesOf(context.Arguments)]);
 
-            if ((status.IsProblemOfCopies ? status.Progress : status.Problem ?? status.Progress) is { } note && note != shown)
+            var note = status.IsProblemOfCopies ? status.Progress : status.Problem ?? status.Progress;
+            if (note is not null && note != shown)
                 context.WriteNote(KeyText.Display(shown = note, 2000));
         }
     }

@@ -41,9 +41,10 @@ internal sealed class MirrorOptions
             var hasTables = result.GetValue(_tables) is [_, ..];
             var (isRemoval, isRefresh) = (result.GetValue(_remove), result.GetValue(_again));
             var addsMore = Array.Exists<Option>([_all, _schemas, _types], option => result.GetResult(option) is { Implicit: false });
+            var hasOnlyNames = hasTables && !isRefresh && !addsMore;
             if (result.GetValue(_types)?.FirstOrDefault(type => Split(type) is null) is { } wrong)
                 result.AddError($"--type '{wrong}' is not valid. Write it as orders.rate=DOUBLE.");
-            else if (isRemoval && (isRefresh || addsMore || !hasTables))
+            else if (isRemoval && !hasOnlyNames)
                 result.AddError("--remove takes only the names of copies.");
             else if (isRefresh && addsMore)
                 result.AddError("--again takes only the names of copies.");
@@ -85,7 +86,7 @@ internal sealed class MirrorOptions
         var sources = TablesOf(arguments).Concat(schemas ?? (arguments.GetValue(_all) ? ["*"] : []))
             .Select(table => $"follow_postgres({Quote(database)}, {Quote(table)}{TypesOf(arguments, table)})");
 
-        // Older silos refuse WITH.
+        // Compatibility(0.4.0): its silos refuse WITH.
         var clause = with is [] ? "" : $"WITH ({string.Join(", ", with)}) ";
         return (existing is null ? $"CREATE STREAM {stream} {clause}MIRROR " : $"ALTER STREAM {stream} ADD ") + string.Join(", ", sources);
     }

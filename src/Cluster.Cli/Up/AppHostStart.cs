@@ -47,7 +47,7 @@ internal sealed class AppHostStart(
             var resources = await ResourceWatch.UntilAsync(
                 control,
                 IsHealthy,
-                resource => context.WriteNote($"{resource.Name}: {resource.State}"),
+                resource => context.WriteNote(resource.IsEmbedded() ? null : $"{resource.Name}: {resource.State}"),
                 "all resources to become healthy",
                 timeout - time.GetElapsedTime(started),
                 time,

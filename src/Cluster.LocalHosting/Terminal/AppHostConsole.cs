@@ -1,6 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 using Cluster.LocalHosting.Control;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.LocalHosting.Terminal;
@@ -61,7 +62,7 @@ internal sealed class AppHostConsole : IAsyncDisposable
     {
         var table = new Table().Border(TableBorder.Rounded).BorderColor(Color.Grey);
         table.AddColumns("[grey]resource[/]", "[grey]state[/]", "[grey]address[/]", "[grey]source[/]", "[grey]restarts[/]");
-        foreach (var status in statuses)
+        foreach (var status in statuses.MergeEmbedded())
         {
             table.AddRow(
                 Markup.Escape(status.Name),

@@ -13,6 +13,7 @@ public sealed class CommandLineTests : IDisposable
     [Theory]
     [InlineData("frobnicate", "There is no command 'cluster frobnicate'")]
     [InlineData("lock", "'cluster lock' needs a command: run, list, show, break, breaks")]
+    [InlineData("completion", "needs a command: bash, zsh, powershell.")]
     [InlineData("scale silo", "N is missing")]
     [InlineData("scale silo many", "N many is not an integer from 0 to 1000")]
     [InlineData("scale silo -1", "N -1 is not an integer")]
@@ -162,6 +163,31 @@ public sealed class CommandLineTests : IDisposable
         Assert.Contains("--stop-words en", run.Output);
         Assert.Contains("130  canceled", run.Output);
     }
+
+    [Fact]
+    public async Task Help_OfTheRoot_ListsTheCommandsInGroups()
+    {
+        var help = (await CliRun.RunAsync(_folder.Path, ["--help"])).Output.ReplaceLineEndings("\n");
+
+        Assert.Contains("\nRun a cluster:\n  up  ", help);
+        Assert.Matches(@"\nWork with data:\n(  .*\n)*  tables +Lists the tables and views\.\n", help);
+        Assert.Contains("--json", help);
+        Assert.DoesNotContain("Commands:", help);
+    }
+
+    [Theory]
+    [InlineData("locks list", "lock list")]
+    [InlineData("registers get", "register get")]
+    [InlineData("transactions list", "tx list")]
+    [InlineData("stream list", "streams list")]
+    [InlineData("job show", "jobs show")]
+    [InlineData("job run", "jobs run")]
+    [InlineData("learning model", "learning models")]
+    [InlineData("backup list", "backups list")]
+    [InlineData("--data backup backup --verbose restore a b --as=c", "backups restore")]
+    [InlineData("backup ./list", "backup <FILE>")]
+    public async Task Noun_SingularOrPlural_SelectsTheSameCommand(string typed, string command) =>
+        Assert.Contains($"  cluster {command} ", (await CliRun.RunAsync(_folder.Path, [.. typed.Split(' '), "--help"])).Output);
 
     [Fact]
     public async Task Help_OfAnOption_NamesItsDefaultOnceAndAsItIsTyped()

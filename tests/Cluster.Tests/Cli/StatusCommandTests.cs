@@ -43,6 +43,22 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_OfEmbeddedStorage_NamesServersOnlyInJson()
+    {
+        await using var appHost = await FakeAppHost.StartAsync();
+        string[] servers = ["redis", "pg", "grains"];
+        appHost.Resources =
+            [.. servers.Select(name => FakeAppHost.Resource(name) with { Source = "embedded SQLite (as pg)", Endpoints = [] })];
+
+        var plain = await CliRun.RunAsync(appHost.Folder, ["status"]);
+        var json = await CliRun.RunAsync(appHost.Folder, ["status", "--json"]);
+
+        Assert.Matches("^sqlite +Running", Assert.Single(plain.Output.Split('\n'), line => line.Contains("SQLite")));
+        Assert.DoesNotMatch(@"\b(redis|pg|grains)\b", plain.Output);
+        Assert.Equal(servers, json.Document.GetProperty("resources").EnumerateArray().Select(one => one.GetProperty("name").GetString()));
+    }
+
+    [Fact]
     public async Task Status_FromAFolderBelow_FindsTheNearestCluster()
     {
         await using var appHost = await FakeAppHost.StartAsync();

@@ -108,8 +108,11 @@ internal static class CommandNames
                 yield return ReleasedNames.Line(path, $"{option.Name} {value.Label}");
         }
 
-        foreach (var line in command.Subcommands.SelectMany(child => OfLine(child, $"{path} {child.Name}")))
-            yield return line;
+        foreach (var child in command.Subcommands)
+        {
+            foreach (var line in child.Aliases.Prepend(child.Name).SelectMany(name => OfLine(child, $"{path} {name}")))
+                yield return line;
+        }
     }
 
     /// <summary>Fails if a command's output lacks a released field.</summary>

@@ -32,6 +32,23 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Tables_ListsTablesAndViews()
+    {
+        await RunAsync("sql", "CREATE TABLE cli_listed AS SELECT 1 AS a, 'x' AS b");
+        await RunAsync("sql", "CREATE VIEW cli_viewed AS SELECT a FROM cli_listed");
+        var plain = await RunAsync("tables");
+        var json = await RunAsync("table", "--json");
+        await RunAsync("sql", "DROP VIEW cli_viewed");
+        await RunAsync("sql", "DROP TABLE cli_listed");
+
+        Assert.Matches("cli_listed +table +2 +0 +store://", plain.Output);
+        Assert.Matches("cli_viewed +view +1 +- +-", plain.Output);
+        var view = Assert.Single(json.Document.EnumerateArray(), table => table.GetProperty("name").GetString() == "cli_viewed");
+        Assert.Equal("View", view.GetProperty("kind").GetString());
+        Assert.Equal("a", view.GetProperty("columns")[0].GetProperty("name").GetString());
+    }
+
+    [Fact]
     public async Task Table_ShowsRows_AndSaysWhenThereAreMore()
     {
         var run = await RunAsync("sql", "SELECT range AS id, 'x' AS name FROM range(5)", "--limit", "2");
