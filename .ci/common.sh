@@ -73,7 +73,7 @@ install_referees() {
   [ $# -eq 0 ] || forbid_skips 'It needs the module' # .ci/full adds the remaining ones.
 }
 
-# asyncpg, ADBC and node-postgres. conda-forge has the first two only for an older Python than the referees'.
+# asyncpg, ADBC, node-postgres and axe-core. conda-forge has the first two only for an older Python than the referees'.
 install_drivers() {
   echo "== PostgreSQL drivers"
   if [ -z "${CLUSTER_DRIVERS_PYTHON:-}" ] && command -v micromamba >/dev/null; then
@@ -82,9 +82,9 @@ install_drivers() {
     forbid_skips 'It needs CLUSTER_DRIVERS_PYTHON'
   fi
   if [ -z "${CLUSTER_DRIVERS_NODE:-}" ] && command -v npm >/dev/null; then
-    npm install --prefix "$results/node" --silent --no-audit --no-fund --ignore-scripts --prefer-offline pg@8
+    npm install --prefix "$results/node" --silent --no-audit --no-fund --ignore-scripts --prefer-offline pg@8 axe-core@4
     export CLUSTER_DRIVERS_NODE=node NODE_PATH="$results/node/node_modules"
-    forbid_skips 'It needs CLUSTER_DRIVERS_NODE'
+    forbid_skips 'It needs CLUSTER_DRIVERS_NODE|the npm package axe-core'
   fi
 }
 

@@ -16,6 +16,7 @@ builder.AddServiceDefaults();
 builder.AddClusterConnection();
 builder.Services.AddLive();
 builder.Services.AddAccess(builder.Configuration);
+builder.Services.AddForwardedPrefix();
 builder.Services.AddApi();
 builder.Services.AddSingleton<ClusterBackend>().AddSingleton<PostgresListener>();
 builder.Services.AddRazorComponents().AddInteractiveServerComponents();
@@ -23,6 +24,8 @@ builder.Services.AddMudServices(mud => mud.SnackbarConfiguration.PositionClass =
 
 var app = builder.Build();
 
+app.UseConfiguredPathBase();
+app.UseRouting();
 app.UseExceptionHandler(Urls.Error, createScopeForErrors: true);
 app.UseStatusCodePagesWithReExecute(Urls.NotFound, createScopeForStatusCodePages: true);
 app.UseWhen(Urls.IsForPrograms, programs => programs.UseStatusCodePages());

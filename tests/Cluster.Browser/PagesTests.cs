@@ -66,6 +66,31 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
+    [LongFact]
+    public async Task EveryPage_CheckedByAxeCore_HasNoFinding()
+    {
+        var axe = (Environment.GetEnvironmentVariable("NODE_PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "axe-core", "axe.min.js")).FirstOrDefault(File.Exists);
+        Assert.SkipWhen(axe is null, "No folder of NODE_PATH has the npm package axe-core.");
+        await cluster.HealthyAsync();
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/no-such-page");
+        await tab.Page.EvaluateAsync(await File.ReadAllTextAsync(axe!, Cancel));
+
+        List<string> findings = [];
+        foreach (var (path, title) in Pages)
+        {
+            await tab.NavigateAsync(path, title);
+            await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);
+            findings.AddRange(await tab.Page.EvaluateAsync<string[]>("""
+                async () => (await axe.run()).violations.flatMap(
+                    rule => rule.nodes.map(node => `${location.pathname}: ${node.html}: ${node.failureSummary}`))
+                """));
+        }
+
+        Assert.True(findings.Count == 0, string.Join('\n', findings));
+    }
+
     [Fact]
     public async Task Page_WithInvalidParameters_IsDisplayed()
     {
@@ -157,8 +182,17 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
             await tab.Page.Keyboard.PressAsync("Tab");
 
         await Expect(resources).ToBeFocusedAsync();
+        await Expect(resources).ToHaveCSSAsync("outline-style", "solid");
         await tab.Page.Keyboard.PressAsync("Enter");
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Resources", Level = 1 })).ToBeVisibleAsync();
+        var heading = tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Resources", Level = 1 });
+        await Expect(heading).ToBeFocusedAsync();
+
+        var button = tab.Page.Locator("main .mud-button-root:enabled").First;
+        await button.FocusAsync();
+        await Expect(button).ToHaveCSSAsync("outline-style", "solid");
+        await tab.Page.GetByText("Skip to content").PressAsync("Enter");
+        await Expect(heading).ToBeFocusedAsync();
+        await Expect(tab.Page).ToHaveURLAsync($"{cluster.Url}/resources");
     }
 
     [Theory]

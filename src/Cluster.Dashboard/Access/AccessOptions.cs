@@ -31,6 +31,9 @@ internal sealed class AccessOptions
     /// memory, and at most 1 GiB.
     /// </summary>
     public long MaxUploadBytes { get; set; } = Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4, 1 << 30);
+
+    /// <summary>The path under which a reverse proxy forwards requests, such as <c>/cluster</c>.</summary>
+    public string? PathBase { get; set; }
 }
 
 /// <summary>A user of the dashboard.</summary>
@@ -85,8 +88,8 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
                 + $"omit it to accept local requests only.");
         }
 
-        if (options.SessionKey is { } secret
-            && (secret.Length < MinSessionKeyLength || secret == options.Token || options.Users.Values.Any(user => user.Token == secret)))
+        bool IsToken(string secret) => secret == options.Token || options.Users.Values.Any(user => user.Token == secret);
+        if (options.SessionKey is { } sessionKey && (sessionKey.Length < MinSessionKeyLength || IsToken(sessionKey)))
         {
             problems.Add(
                 $"{AccessOptions.Section}:SessionKey must have at least {MinSessionKeyLength} characters and differ from every token. "
@@ -95,6 +98,9 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
 
         if (options.MaxUploadBytes is < 1 or > int.MaxValue)
             problems.Add($"{AccessOptions.Section}:MaxUploadBytes is {options.MaxUploadBytes}. It must be between 1 and {int.MaxValue}.");
+
+        if (options.PathBase is [not '/', ..] or [_, '/', ..])
+            problems.Add($"{AccessOptions.Section}:PathBase is '{options.PathBase}'. It must begin with one slash, as /cluster does.");
 
         foreach (var (user, settings) in options.Users)
         {

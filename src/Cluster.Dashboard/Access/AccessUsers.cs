@@ -69,13 +69,17 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     }
 
     /// <summary>Returns a cookie's user with the current roles, or null if the user or the token no longer exists.</summary>
-    public ClaimsPrincipal? Find(ClaimsPrincipal cookie, string scheme) =>
-        IsOfProvider(cookie) ? options.Value.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null
-        : cookie.FindFirstValue(TokenClaim) is not { } digest
-            ? options.Value.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null
-            : options.Value.Users.TryGetValue(cookie.Identity!.Name!, out var user)
-                && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
-            : null;
+    public ClaimsPrincipal? Find(ClaimsPrincipal cookie, string scheme)
+    {
+        var settings = options.Value;
+        if (IsOfProvider(cookie))
+            return settings.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null;
+        if (cookie.FindFirstValue(TokenClaim) is not { } digest)
+            return settings.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null;
+
+        var name = cookie.Identity!.Name!;
+        return settings.Users.TryGetValue(name, out var user) && Digest(user.Token!) == digest ? Of(name, user, scheme) : null;
+    }
 
     /// <summary>Returns a user's display name.</summary>
     public static string TitleOf(ClaimsPrincipal user) =>

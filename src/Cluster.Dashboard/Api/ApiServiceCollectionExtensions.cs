@@ -20,7 +20,7 @@ internal static class ApiServiceCollectionExtensions
             description.Info.Title = "Cluster";
             description.Info.Version = typeof(ApiServiceCollectionExtensions).Assembly.GetName().Version?.ToString(3);
             description.Info.Description =
-                "Use and operate the cluster over HTTP. To train models, use the [dashboard](/), the CLI or the .NET client. "
+                "Use and operate the cluster over HTTP. To train models, use the [dashboard](../), the CLI or the .NET client. "
                 + "Errors are problem details (RFC 9457) that state the cause and the remedy.";
             description.AddComponent<IOpenApiSecurityScheme>("bearer", new OpenApiSecurityScheme
             {

@@ -1,3 +1,5 @@
+using Cluster.Shared;
+
 namespace Cluster.Dashboard.Live;
 
 /// <summary>A summary of the cluster for the overview, the banner and the health endpoint.</summary>

@@ -38,6 +38,13 @@ window.clusterPage = {
     copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
 };
 
+// The browser would resolve the link's #main against the base address, and open the overview.
+document.addEventListener('click', event => {
+    if (!event.target.closest('a.skip')) return;
+    event.preventDefault();
+    document.querySelector('main h1')?.focus();
+}, { capture: true });
+
 // A tab's live connection would outlast a sign-out in another tab, so reload it.
 const signOuts = new BroadcastChannel('cluster-sign-out');
 signOuts.onmessage = () => location.reload();

@@ -176,6 +176,8 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync($"/sagas/{id}");
         await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("times out in 2 d 23 h");
+        await Expect(tab.Page.Locator(".saga-step").Last).ToContainTextAsync("not started");
+        await Expect(tab.Page.Locator("[data-run=approval] .run-state")).ToHaveTextAsync("awaiting signal");
         await tab.ShootBothWidthsAsync("saga-waiting");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Send signal" }).ClickAsync();
         var dialog = tab.Page.GetByRole(AriaRole.Dialog);

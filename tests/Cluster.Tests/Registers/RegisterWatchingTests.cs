@@ -1,4 +1,6 @@
 using Cluster.Registers;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Hosting;
 
 namespace Cluster.Tests.Registers;
 
@@ -103,6 +105,19 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
         Assert.Equal(deleted.Version, status!.Version);
         Assert.Null(await Registers.DescribeAsync("never created", cancellationToken: Token));
         Assert.Null(await Registers.DescribeAsync("gone", RegisterType.Map, Token));
+    }
+
+    [Fact]
+    public void Measures_OfTheClustersOwnRegisters_AreLeftOut()
+    {
+        var measures = new RegisterMeasures();
+        foreach (var name in new[] { ReservedNames.Locks + 1, ReservedNames.Sagas + "trip", "cluster/mine" })
+        {
+            var read = new RegisterOp { Id = default, Name = name, Kind = RegisterOpKind.Read, Timeout = TimeSpan.Zero };
+            measures.Count(read, RegisterReply.Unknown, TimeSpan.Zero);
+        }
+
+        Assert.Equal(1, Assert.Single(measures.Read(owed: 0).Levels).Failed);
     }
 
     [Fact]

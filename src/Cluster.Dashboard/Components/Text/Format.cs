@@ -30,7 +30,12 @@ internal static class Format
             unit++;
         }
 
-        var format = unit == 0 || bytes >= 99.95 ? "0" : bytes >= 9.995 ? "0.0" : "0.00";
+        var format = (unit, bytes) switch
+        {
+            (0, _) or (_, >= 99.95) => "0",
+            (_, >= 9.995) => "0.0",
+            _ => "0.00",
+        };
         return $"{bytes.ToString(format, CultureInfo.InvariantCulture)} {Units[unit]}";
     }
 

@@ -35,6 +35,5 @@ internal sealed class LockHistory
     }
 
     /// <summary>Returns null if the total fell, which happens when a shard moves and resets its counters.</summary>
-    private static double? Rate(long now, long? before, double seconds) =>
-        before is { } from && seconds > 0 && now >= from ? (now - from) / seconds : null;
+    private static double? Rate(long now, long? before, double seconds) => seconds > 0 && now >= before ? (now - before) / seconds : null;
 }

@@ -25,7 +25,8 @@ internal sealed class DrillFollower
             return _drill = null;
         }
 
-        if (update.Samples.Count > 0 || _drill is null || update.Phase != _drill.Phase || update.Phase != PartitionPhase.Ended)
+        var hadEnded = update.Phase == PartitionPhase.Ended && _drill?.Phase == PartitionPhase.Ended;
+        if (update.Samples.Count > 0 || !hadEnded)
         {
             _samples.AddRange(update.Samples);
             _drill = update with { Samples = [.. _samples] };

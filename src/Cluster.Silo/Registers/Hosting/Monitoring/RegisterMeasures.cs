@@ -16,9 +16,10 @@ internal sealed class RegisterMeasures
     /// <summary>Records how long a weaker write took to reach this replica.</summary>
     public void Spread(TimeSpan after) => Interlocked.Increment(ref _spread[DurationHistogram.BucketOf(after)]);
 
+    /// <summary>Records an operation, unless it is on the registers that the cluster keeps for locks, sagas and transactions.</summary>
     public void Count(RegisterOp op, RegisterReply reply, TimeSpan took)
     {
-        if (op.Kind is RegisterOpKind.Read or RegisterOpKind.Write or RegisterOpKind.CompareAndSet)
+        if (op.Kind is RegisterOpKind.Read or RegisterOpKind.Write or RegisterOpKind.CompareAndSet && !ReservedNames.Has(op.Name))
             (op.IsRead ? _reads : _writes)[(int)op.Level].Add(reply, took);
     }
 
