@@ -59,7 +59,7 @@ internal sealed class MirrorCommand : CliCommand
             if (status.State != StreamState.Running || status is { HeldAt: not null, IsProblemOfCopies: false })
                 throw Incomplete(status.Problem ?? "The stream was stopped.");
 
-            // A silo of release 0.4.0 lists no copies, and its tables have an epoch's rows only when the next epoch ends.
+            // Compatibility(0.4.0): its silo lists no copies, and its tables have an epoch's rows only when the next epoch ends.
             copied ??= status is { Progress: null, Stages.Count: > 0 } ? status.Epoch : null;
             if (status.Epoch > copied || (copied is not null && status.Copies.Count > 0))
                 return Checked(status, [.. _options.CopiesOf(context.Arguments)]);
