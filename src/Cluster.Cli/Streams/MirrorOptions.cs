@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli.Streams;
 
-/// <summary>The arguments of <c>cluster mirror</c>, and the statement that they stand for.</summary>
+/// <summary>The arguments of <c>cluster mirror</c>, and the statement that they describe.</summary>
 internal sealed class MirrorOptions
 {
     private readonly Argument<string> _database = new("DATABASE") { Description = "The name of a connection string on the silos." };

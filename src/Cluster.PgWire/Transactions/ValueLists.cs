@@ -24,7 +24,7 @@ internal static class ValueLists
         return $"""SELECT {string.Join(", ", columns)} FROM (SELECT unnest(from_json({json}, '[["VARCHAR"]]')) AS _row) _values""";
     }
 
-    /// <summary>Replaces a string that stands alone or is cast, and returns it. Anywhere else, DuckDB may need a literal.</summary>
+    /// <summary>Replaces a string that is a whole value or is cast, and returns it. Anywhere else, DuckDB may need a literal.</summary>
     private static (string Form, string Constant) Split(string value, string replacement)
     {
         var tokens = Token.Of(value).ToList();

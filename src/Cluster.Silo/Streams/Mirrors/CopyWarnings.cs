@@ -65,6 +65,9 @@ internal sealed partial class CopyWarnings(StreamFinder finder, TimeProvider tim
             { Progress: { } progress } when !isCopy => $"The table {name} does not show what its stream is still reading. {progress}",
             _ => null,
         };
-        return own is null || ofStream is null ? own ?? ofStream : $"{own} {ofStream}";
+        if (ofStream is null)
+            return own;
+
+        return own is null ? ofStream : $"{own} {ofStream}";
     }
 }

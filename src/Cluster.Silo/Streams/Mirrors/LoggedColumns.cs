@@ -60,7 +60,8 @@ internal sealed class LoggedColumns
             var found = Array.FindAll(numbers, number => number != 0);
             var isOrdered = !now.Relations[0].IsLeaf || found.Order().SequenceEqual(found);
             var hasAll = Array.TrueForAll(known[0].Columns, old => now.Find(old.Number) is null || found.Contains(old.Number));
-            return isOrdered && hasAll && found.Distinct().Count() == found.Length && numbers.Zip(read).All(HasKnownType);
+            var hasEachOnce = hasAll && found.Distinct().Count() == found.Length;
+            return isOrdered && hasEachOnce && numbers.Zip(read).All(HasKnownType);
         }
 
         bool HasKnownType((int Number, int Place) one) => now.Find(one.Number) is null

@@ -16,7 +16,7 @@ internal static class SchemaTables
         ORDER BY array_position($1, nspname::text), relname
         """;
 
-    /// <summary>Whether a table's name stands for all tables of a schema, as <c>*</c> and <c>crm.*</c> do.</summary>
+    /// <summary>Whether a table's name means all tables of a schema, as <c>*</c> and <c>crm.*</c> do.</summary>
     public static bool IsPattern(string name) => name == "*" || name.EndsWith(".*", StringComparison.Ordinal);
 
     /// <exception cref="ClusterException">There is no such schema.</exception>

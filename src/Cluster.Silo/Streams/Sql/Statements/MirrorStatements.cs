@@ -28,7 +28,7 @@ internal sealed class MirrorStatements(MirrorPreparation preparation, StreamFind
             : throw new SqlFailedException($"Another statement changed or dropped the stream {stream.Name} at the same time. Try again.");
     }
 
-    /// <summary>No names stand for all copies.</summary>
+    /// <summary>An empty list means all copies.</summary>
     private static List<string> Find(MirrorPlan plan, List<string> copies, string[] given) => given is [] ? copies :
     [
         .. given.Select(name => copies.Find(copy => MirrorPlan.IsSame(copy, name)) ?? throw new SqlFailedException(
