@@ -137,7 +137,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
 
         await Expect(tab.Page.Locator(".members li")).ToHaveCountAsync(3);
         await Expect(tab.Page.Locator(".page-header")).ToContainTextAsync("3 silos are active");
-        await Expect(tab.Page.Locator(".card:not(.members) .glance-list li", new() { HasText = "silo-2" })).ToContainTextAsync("Running");
+        await Expect(tab.Page.Locator(".card:not(.members) .summary-list li", new() { HasText = "silo-2" })).ToContainTextAsync("Running");
 
         await tab.NavigateAsync("/silos", "Silos");
         foreach (var silo in new[] { "silo-1", "silo-2", "silo-3" })

@@ -53,7 +53,7 @@ internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode
 
             // The real shard responds only once its recovery is durable.
             var hasCaughtUp = replica.Doubt is null && disk.Journal.DurableCount == disk.Journal.Count;
-            if (mark.CheckForLoss(start) == Recall.Restarted || hasCaughtUp || !Doubt.Matters(node.Name, configuration))
+            if (mark.CheckForLoss(start) == Evidence.Restarted || hasCaughtUp || !Doubt.Matters(node.Name, configuration))
                 disk.Start = null;
         }
 

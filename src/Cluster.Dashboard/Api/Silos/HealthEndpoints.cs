@@ -12,13 +12,13 @@ internal static class HealthEndpoints
 
     private static Ok<ClusterHealth> Get(LiveState live, UserView view, TimeProvider time)
     {
-        var glance = Glance.At(live, time.GetUtcNow());
+        var summary = ClusterSummary.At(live, time.GetUtcNow());
         return TypedResults.Ok(new ClusterHealth(
-            glance.Health.ToString(),
-            [.. glance.Problems.Select(view.OfProblem)],
+            summary.Health.ToString(),
+            [.. summary.Problems.Select(view.OfProblem)],
             // The last known count is meaningless once no silo responds.
-            glance.Health == Health.Unhealthy ? 0 : glance.ActiveSilos.Count(),
-            glance.RunningJobs.Count(),
-            glance.ReadAt));
+            summary.Health == Health.Unhealthy ? 0 : summary.ActiveSilos.Count(),
+            summary.RunningJobs.Count(),
+            summary.ReadAt));
     }
 }

@@ -14,7 +14,7 @@ internal sealed record HostReport(
     [property: Id(2)] IReadOnlyList<TaskReport> Tasks,
     [property: Id(3)] int Workers);
 
-/// <summary>Whether a silo accepts a driver's message.</summary>
+/// <summary>Whether a silo accepts a driver's message. Orleans sends the name of this type with a response, so it cannot change.</summary>
 internal enum Standing
 {
     /// <summary>The sender is the newest driver that the silo knows.</summary>

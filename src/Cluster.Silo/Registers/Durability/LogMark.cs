@@ -18,5 +18,5 @@ internal sealed record LogMark(ulong Incarnation, long Position, long Actor)
         stored?.Incarnation == incarnation ? stored : new LogMark(incarnation, 0, (long)incarnation);
 
     /// <summary>Checks the log, as found at startup, for data loss.</summary>
-    public Recall CheckForLoss(LogStart start) => start.Last < Position ? Recall.Lost : start.IsCut ? Recall.Cut : Recall.Restarted;
+    public Evidence CheckForLoss(LogStart start) => start.Last < Position ? Evidence.Lost : start.IsCut ? Evidence.Cut : Evidence.Restarted;
 }

@@ -1,7 +1,8 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>The evidence on whether a replica still has everything that it acknowledged, from best to worst.</summary>
-internal enum Recall
+[Alias("Cluster.Silo.Registers.Protocol.Recall")]
+internal enum Evidence
 {
     /// <summary>Unknown: the replica has not checked yet, or its release does not report this.</summary>
     Unknown,
@@ -20,18 +21,18 @@ internal enum Recall
 }
 
 /// <summary>Why a replica that was restarted does not vote, and until when. docs/decisions/0058 has the reasoning.</summary>
-/// <param name="Recall">What is known of its disk.</param>
+/// <param name="Evidence">What is known of its disk.</param>
 /// <param name="Through">The last epoch in which it may have voted before the restart. It votes again in a later one.</param>
-internal readonly record struct Doubt(Recall Recall, long Through)
+internal readonly record struct Doubt(Evidence Evidence, long Through)
 {
     /// <summary>The state of a replica that has not yet checked its log against grain storage.</summary>
-    public static Doubt Unchecked { get; } = new(Recall.Unknown, long.MaxValue);
+    public static Doubt Unchecked { get; } = new(Evidence.Unknown, long.MaxValue);
 
     /// <summary>The doubt of a replica after a start.</summary>
     /// <param name="found">What this start shows of the log.</param>
     /// <param name="complete">The last epoch that the replica has caught up with, by its disk.</param>
     /// <param name="configuration">The shard's configuration, read from the store after the start.</param>
-    public static Doubt After(Recall found, long complete, ReplicaConfiguration configuration) =>
+    public static Doubt After(Evidence found, long complete, ReplicaConfiguration configuration) =>
         new(found, Math.Max(complete, configuration.IsActive ? configuration.Epoch : configuration.Epoch - 1));
 
     /// <summary>Whether a silo's replica is a member or a source of a configuration. Other replicas receive no requests.</summary>

@@ -30,7 +30,7 @@ internal sealed partial class RegisterReplica
                     .Take(request.Limit)
                     .Select(register => KeyValuePair.Create(register, Peek(register))),
             ];
-            return new FetchResponse(PageAnswer, Epoch, registers, IsLast: registers.Length < request.Limit, Recall);
+            return new FetchResponse(PageAnswer, Epoch, registers, IsLast: registers.Length < request.Limit, Evidence);
         }
 
         // The requester must receive all weaker values below the origin, so stop creating them.
@@ -38,7 +38,7 @@ internal sealed partial class RegisterReplica
         if (request.WithCollections && Weak.Bytes > 0)
             LogWeakChanges();
         var (page, next) = TransferPages.Write(_table, request);
-        return new FetchResponse(PageAnswer, Epoch, [], IsLast: next == MerkleTree.Leaves, Recall, page, next, Floor);
+        return new FetchResponse(PageAnswer, Epoch, [], IsLast: next == MerkleTree.Leaves, Evidence, page, next, Floor);
     }
 
     /// <summary>

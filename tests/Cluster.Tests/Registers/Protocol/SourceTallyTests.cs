@@ -42,8 +42,9 @@ public sealed class SourceTallyTests
         var tally = new SourceTally(members);
         foreach (var (member, letter) in members.Zip(sources).Where(source => source.Second is not ('-' or 'g')))
         {
-            var recall = Enum.GetValues<Recall>().Single(known => known.ToString()[0] == char.ToUpperInvariant(letter));
-            tally.Count(member.Name, char.IsLower(letter) ? new(FetchAnswer.Incomplete, 2, [], false, recall) : Page(recall, isLast: true));
+            var evidence = Enum.GetValues<Evidence>().Single(known => known.ToString()[0] == char.ToUpperInvariant(letter));
+            var response = char.IsLower(letter) ? new(FetchAnswer.Incomplete, 2, [], false, evidence) : Page(evidence, isLast: true);
+            tally.Count(member.Name, response);
         }
 
         Assert.Equal(atOnce, tally.IsEnough);
@@ -55,8 +56,8 @@ public sealed class SourceTallyTests
     public void Source_ThatCaughtUpBetweenTwoPages_StaysInDoubt()
     {
         var tally = new SourceTally([new ReplicaMember("silo-1", 1)]);
-        tally.Count("silo-1", Page(Recall.Lost, isLast: false));
-        tally.Count("silo-1", Page(Recall.Whole, isLast: true));
+        tally.Count("silo-1", Page(Evidence.Lost, isLast: false));
+        tally.Count("silo-1", Page(Evidence.Whole, isLast: true));
 
         Assert.False(tally.IsEnough);
     }
@@ -68,10 +69,10 @@ public sealed class SourceTallyTests
         tally.Count("silo-1", new FetchResponse(FetchAnswer.Page, 2, [], IsLast: true));
         tally.Count("silo-2", new FetchResponse(FetchAnswer.Incomplete, 2, [], IsLast: false));
 
-        Assert.Equal(["silo-1"], tally.With(Recall.Whole));
+        Assert.Equal(["silo-1"], tally.With(Evidence.Whole));
         Assert.False(tally.IsEnough);
     }
 
-    private static FetchResponse Page(Recall recall, bool isLast) =>
-        new(recall == Recall.Whole ? FetchAnswer.Page : FetchAnswer.DoubtedPage, 2, [], isLast, recall);
+    private static FetchResponse Page(Evidence evidence, bool isLast) =>
+        new(evidence == Evidence.Whole ? FetchAnswer.Page : FetchAnswer.DoubtedPage, 2, [], isLast, evidence);
 }

@@ -37,7 +37,7 @@ internal sealed class LogMarkKeeper(
     private bool _knowsETag;
 
     /// <summary>The result of the startup check, kept until the log's start record is deleted.</summary>
-    private Recall? _found;
+    private Evidence? _found;
 
     private DurableReplicas Replicas => storage.Replicas;
 
@@ -96,9 +96,9 @@ internal sealed class LogMarkKeeper(
             return false;
 
         var (standings, found) = (await GetEpochsAsync(), mark.CheckForLoss(start));
-        if (found == Recall.Lost)
+        if (found == Evidence.Lost)
             logger.LogIsOld(storage.Folder, start.Last, mark.Position);
-        if (found != Recall.Restarted)
+        if (found != Evidence.Restarted)
             mark = mark with { Actor = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) };
         Replicas.Suspect(shard => Doubt.After(found, standings[shard].Doubted, map.Shards[shard]));
         (storage.Actor, _found, _mark) = (mark.Actor, found, mark);
@@ -110,7 +110,7 @@ internal sealed class LogMarkKeeper(
     {
         if (_found is { } found)
         {
-            if (found != Recall.Restarted && await IsInDoubtAsync())
+            if (found != Evidence.Restarted && await IsInDoubtAsync())
                 return false;
             Replicas.ForgetStart();
             _found = null;

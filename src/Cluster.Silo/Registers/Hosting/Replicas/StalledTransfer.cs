@@ -8,11 +8,12 @@ internal static class StalledTransfer
     /// <summary>The cause and the remedy; null if the transfer merely lacks a quorum.</summary>
     public static string? Explain(SourceTally tally)
     {
-        var (silent, lost, cut) = (Join(tally.Silent), Join(tally.With(Recall.Lost)), Join(tally.With(Recall.Cut)));
+        var (silent, lost, cut) = (Join(tally.Silent), Join(tally.With(Evidence.Lost)), Join(tally.With(Evidence.Cut)));
         var wait = $"{silent} may hold the only other copy. Start {silent}; if that is impossible,";
         return (silent, lost, cut) switch
         {
-            ("", _, _) => $"{Missing(lost is "" ? Join(tally.With(Recall.Restarted)) : lost)}, and no other replica is sure to have them. "
+            ("", _, _) => $"{Missing(lost is "" ? Join(tally.With(Evidence.Restarted)) : lost)}, "
+                + "and no other replica is sure to have them. "
                 + "Put the newest folders back, or accept the loss with 'cluster recover'.",
             (_, not "", _) => $"{Missing(lost)}, and {wait} accept the loss with 'cluster recover'.",
             (_, _, not "") => $"The last batch in the log of {cut} was damaged and cut off, and {wait} "

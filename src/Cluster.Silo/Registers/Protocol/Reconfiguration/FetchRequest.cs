@@ -29,7 +29,7 @@ internal sealed record FetchRequest(
 /// <param name="Epoch">The replica's epoch.</param>
 /// <param name="Registers">The page in name order. Compatibility(0.2.0): Used only if either silo runs an earlier release.</param>
 /// <param name="IsLast">Whether no page follows.</param>
-/// <param name="Recall">Whether the replica may have forgotten something.</param>
+/// <param name="Evidence">Whether the replica may have forgotten something.</param>
 /// <param name="Packed">The page by leaves, see <see cref="TransferPages"/>.</param>
 /// <param name="Next">The first leaf of the next page.</param>
 /// <param name="Floor">See <see cref="RegisterReplica.Floor"/>.</param>
@@ -39,7 +39,7 @@ internal sealed record FetchResponse(
     [property: Id(1)] long Epoch,
     [property: Id(2)] IReadOnlyList<KeyValuePair<string, RegisterState>> Registers,
     [property: Id(3)] bool IsLast,
-    [property: Id(4)] Recall Recall = Recall.Unknown,
+    [property: Id(4)] Evidence Evidence = Evidence.Unknown,
     [property: Id(20)] byte[]? Packed = null,
     [property: Id(21)] int Next = 0,
     [property: Id(22)] Versioned? Floor = null);
@@ -55,6 +55,6 @@ internal enum FetchAnswer
     /// <summary>The source is empty or missed the source configuration, so it cannot supply that configuration's data.</summary>
     Incomplete,
 
-    /// <summary>A page of a replica that may have forgotten something; <see cref="FetchResponse.Recall"/> says why.</summary>
+    /// <summary>A page of a replica that may have forgotten something; <see cref="FetchResponse.Evidence"/> says why.</summary>
     DoubtedPage,
 }

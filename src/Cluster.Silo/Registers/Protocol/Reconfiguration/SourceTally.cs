@@ -13,26 +13,26 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     private bool _hasWaited;
 
     /// <summary>Whether the sources that sent their last page hold every acknowledged write.</summary>
-    public bool IsEnough => CountCompleted(Recall.Whole) >= _quorum || HasQuorumWithRestarted || HasAllDespiteLosses;
+    public bool IsEnough => CountCompleted(Evidence.Whole) >= _quorum || HasQuorumWithRestarted || HasAllDespiteLosses;
 
     private bool HasQuorumWithRestarted =>
-        _hasWaited && CountCompleted(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum;
+        _hasWaited && CountCompleted(Evidence.Restarted) is > 0 and var given && given + NeverVoted >= _quorum;
 
     /// <summary>Whether every source has answered, and fewer than a quorum have lost their data.</summary>
-    private bool HasAllDespiteLosses => !Silent.Any() && CountCompleted(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum;
+    private bool HasAllDespiteLosses => !Silent.Any() && CountCompleted(Evidence.Lost) > 0 && With(Evidence.Lost).Count() < _quorum;
 
     /// <summary>The sources that have neither sent their last page nor reported that they have no data.</summary>
-    public IEnumerable<string> Silent => With(Recall.Unknown);
+    public IEnumerable<string> Silent => With(Evidence.Unknown);
 
     /// <summary>
     /// How many sources missed their configuration and show no sign of a loss. They are sealed and acknowledged none of its writes, so
     /// each write is on one of the other sources of any quorum.
     /// </summary>
-    private int NeverVoted => _sources.Values.Count(source => source is { IsDone: false, Refusal: Recall.Whole or Recall.Restarted });
+    private int NeverVoted => _sources.Values.Count(source => source is { IsDone: false, Refusal: Evidence.Whole or Evidence.Restarted });
 
-    /// <summary>The sources that have answered with this recall.</summary>
-    public IEnumerable<string> With(Recall recall) =>
-        _sources.Where(source => source.Value.Recall == recall).Select(source => source.Key).Order(StringComparer.Ordinal);
+    /// <summary>The sources that have answered with this evidence.</summary>
+    public IEnumerable<string> With(Evidence evidence) =>
+        _sources.Where(source => source.Value.Evidence == evidence).Select(source => source.Key).Order(StringComparer.Ordinal);
 
     /// <summary>Records a source's response to the outstanding request. Returns true if it contains a page.</summary>
     public bool Count(string name, FetchResponse response)
@@ -41,13 +41,13 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
         if (response.Answer is FetchAnswer.Page or FetchAnswer.DoubtedPage)
         {
             // A source can be restarted between two pages.
-            source.Pages = response.Recall > source.Pages ? response.Recall : source.Pages;
+            source.Pages = response.Evidence > source.Pages ? response.Evidence : source.Pages;
             source.IsDone = response.IsLast;
             return true;
         }
 
-        if (response.Answer == FetchAnswer.Incomplete && response.Recall > source.Refusal)
-            source.Refusal = response.Recall;
+        if (response.Answer == FetchAnswer.Incomplete && response.Evidence > source.Refusal)
+            source.Refusal = response.Evidence;
         return false;
     }
 
@@ -57,19 +57,19 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     {
         _hasWaited = true;
         foreach (var name in Silent.Intersect(givenUp, StringComparer.Ordinal).ToList())
-            _sources[name].Refusal = Recall.Lost;
+            _sources[name].Refusal = Evidence.Lost;
     }
 
-    private int CountCompleted(Recall atWorst) => _sources.Values.Count(source => source.IsDone && source.Pages <= atWorst);
+    private int CountCompleted(Evidence atWorst) => _sources.Values.Count(source => source.IsDone && source.Pages <= atWorst);
 
     private sealed class SourceProgress
     {
-        public Recall Pages { get; set; } = Recall.Whole;
+        public Evidence Pages { get; set; } = Evidence.Whole;
 
-        public Recall Refusal { get; set; }
+        public Evidence Refusal { get; set; }
 
         public bool IsDone { get; set; }
 
-        public Recall Recall => IsDone ? Pages : Refusal;
+        public Evidence Evidence => IsDone ? Pages : Refusal;
     }
 }

@@ -8,7 +8,7 @@ namespace Cluster.Dashboard.Live;
 /// <param name="Silos">The silos in the membership table, including dead ones.</param>
 /// <param name="Jobs">The newest jobs first.</param>
 /// <param name="ReadAt">When the silos were last read (UTC), or null when they never were.</param>
-internal sealed record Glance(
+internal sealed record ClusterSummary(
     Health Health,
     IReadOnlyList<string> Problems,
     IReadOnlyList<SiloInfo> Silos,
@@ -22,7 +22,7 @@ internal sealed record Glance(
 
     public IEnumerable<JobStatus> RunningJobs => Jobs.Where(job => !job.IsFinal);
 
-    public static Glance At(LiveState live, DateTimeOffset now)
+    public static ClusterSummary At(LiveState live, DateTimeOffset now)
     {
         var silos = live.Silos.Current;
         var resources = live.Resources.Current;
@@ -35,7 +35,7 @@ internal sealed record Glance(
             .. SiloProblems(silos.Value ?? [], resources.Value, live, now),
         ];
 
-        return new Glance(
+        return new ClusterSummary(
             HealthOf(silos, problems), problems, silos.Value ?? [], live.Jobs.Current.Value ?? [], silos.ReadAt);
     }
 
