@@ -5,9 +5,11 @@ using Cluster.Benchmarks.Learning;
 using Cluster.Benchmarks.Locks;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Overload;
+using Cluster.Benchmarks.Page;
 using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Scale;
 using Cluster.Benchmarks.Sql;
 using Cluster.Benchmarks.Streams;
@@ -15,9 +17,12 @@ using Cluster.Benchmarks.Transactions;
 using Cluster.Benchmarks.Transactions.Peers;
 using Cluster.Benchmarks.WordCount;
 
+var json = new Option<string?>("--json") { Description = "Add the figures to this file, or replace them there.", Recursive = true };
+
 // Each benchmark is a command of its own, in a folder of its own. `dotnet run -c Release --project benchmarks -- --help` lists them.
-return await new RootCommand("Measures Cluster beside its peers, in the same run on the same machine.")
+var arguments = new RootCommand("Measures Cluster beside its peers, in the same run on the same machine.")
 {
+    json,
     WordCountCommand.Create(),
     CoreCommand.Create(),
     PipelinesCommand.Create(),
@@ -40,4 +45,10 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     FailoverCommand.Create(),
     OverloadCommand.Create(),
     SoakCommand.Create(),
-}.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(20) });
+    PageCommand.Create(),
+}.Parse(args);
+var exitCode = await arguments.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(20) });
+if (exitCode == 0 && arguments.GetValue(json) is { } file)
+    ResultFile.Add(file, string.Join(' ', args.Where(argument => argument != json.Name && argument != file)), Figures.All);
+
+return exitCode;

@@ -27,7 +27,7 @@ internal sealed class ClusterGraph(SiloProcesses silos, ClusterClient client, st
     private Graph? _graph;
     private double _answer;
 
-    public string Name => $"Cluster, {silos.Silos.Count}";
+    public string Name => silos.Silos.Count == 1 ? "Cluster" : $"Cluster, {silos.Silos.Count} silos";
 
     public int[] Processes => [.. silos.Silos.Select(silo => silo.Id)];
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Graphs;
@@ -39,7 +40,6 @@ internal static class GraphsCommand
                     contenders.Add(new PeerGraph("GraphX", spark, file, "load", "pagerank20", "components"));
 
                 var jobs = arguments.GetValue(only) is [_, ..] chosen ? chosen : ClusterGraph.AllJobs;
-                Console.WriteLine($"{"job",-12}{"contender",-12}{"processor s",12}{"wall s",10}{"peak MB",10}  answer");
 
                 // A load that was not asked for runs once, without warming up.
                 foreach (var job in jobs.Prepend("load").Distinct())
@@ -59,23 +59,24 @@ internal static class GraphsCommand
 
     private static async Task CompareAsync(string job, List<IGraphContender> contenders, int runs, CancellationToken cancellationToken)
     {
-        var times = new List<(IGraphContender Contender, double Processor, double Wall)>();
+        var times = new List<(IGraphContender Contender, double? Processor, double Wall)>();
         PeakMemory.Begin();
         foreach (var contender in Enumerable.Range(0, 1 + runs).SelectMany(_ => contenders))
         {
             var (before, began) = (ProcessorTime.OfFamily(contender.Processes), Stopwatch.GetTimestamp());
             await contender.RunAsync(job, cancellationToken);
             var wall = Stopwatch.GetElapsedTime(began).TotalSeconds;
-            times.Add((contender, (ProcessorTime.OfFamily(contender.Processes) - before)?.TotalSeconds ?? double.NaN, wall));
+            times.Add((contender, (ProcessorTime.OfFamily(contender.Processes) - before)?.TotalSeconds, wall));
         }
 
         var ours = await contenders[0].AnswerAsync(cancellationToken);
         foreach (var own in times.Skip(runs == 0 ? 0 : contenders.Count).GroupBy(time => time.Contender))
         {
             var (megabytes, answer) = (PeakMemory.Total(own.Key.Processes) / 1e6, await own.Key.AnswerAsync(cancellationToken));
-            var (processor, wall) =
-                (Statistics.Median(own.Select(time => time.Processor)), Statistics.Median(own.Select(time => time.Wall)));
-            Console.WriteLine($"{job,-12}{own.Key.Name,-12}{processor,12:F3}{wall,10:F3}{megabytes,10:F0}  {answer:G9}");
+            Figures.Add(job, own.Key.Name,
+                ("processor", "s", own.Select(time => time.Processor).OfType<double>()),
+                ("time", "s", own.Select(time => time.Wall)),
+                ("memory", "MB", [megabytes]));
 
             // GraphX drops the rank of dead ends and rescales at the end, so it approaches the same ranks by another route.
             if (Math.Abs(answer - ours) > (job == "pagerank20" ? ours / 100 : 1e-9))

@@ -54,13 +54,10 @@ internal static class MergeCommand
                 }),
             ];
             if (peer is not null)
-            {
-                contenders.Insert(
-                    0, new LakeContender("deltalake", [peer.Id], async token => $"{(await peer.QueryAsync(file, token))[0][0]}"));
-            }
+                contenders.Add(new LakeContender("deltalake", [peer.Id], async token => $"{(await peer.QueryAsync(file, token))[0][0]}"));
 
-            var measurements = await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
-            Report.Print($"MERGE of {name}, {bytes / 1e6:F0} MB, {runs} alternating runs. {plan}", measurements, bytes);
+            await Comparison.RunAsync($"{name} of {bytes / 1e6:N0} MB", contenders, runs, cancellationToken);
+            Console.WriteLine(plan);
         }
     }
 

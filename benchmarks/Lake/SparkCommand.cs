@@ -35,26 +35,25 @@ internal static partial class SparkCommand
                     "table" => Table(folder.File("sales.csv"), arguments.GetValue(megabytes) * 1_000_000L),
                     _ => Queries(folder.Path, arguments.GetValue(scale)),
                 };
-                var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
 
                 // TPC-H exhausts Spark's default heap of 1 GB.
                 await using var spark = arguments.GetValue(alone) ? null : new PeerProcess(folder.Path, "spark.py", name == "tpch" ? 2 : 1);
-                var measurements = await RunAsync(job, spark, arguments.GetValue(runs), cancellationToken);
-                Report.Print($"{name}, {bytes / 1e6:F0} MB, {arguments.GetValue(runs)} alternating runs", measurements, bytes);
+                await RunAsync(job, spark, arguments.GetValue(runs), cancellationToken);
             }
         });
         return command;
     }
 
-    public static async Task<IReadOnlyList<Measurement>> RunAsync(
-        Job job, PeerProcess? spark, int runs, CancellationToken cancellationToken)
+    public static async Task RunAsync(Job job, PeerProcess? spark, int runs, CancellationToken cancellationToken)
     {
-        List<IContender> contenders = spark is null ? [] : [new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token))];
         Dictionary<string, string> settings = new() { ["Cluster__Sql__CopyBytes"] = "0", ["Cluster__Sql__KeepWorker"] = $"{job.UsesSql}" };
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken, settings);
         var cluster = await silos.ConnectAsync(cancellationToken);
-        contenders.Add(new LakeContender("Cluster", [silos.Silos[0].Id], token => job.OnCluster(cluster, token)));
-        return await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
+        List<IContender> contenders = [new LakeContender("Cluster", [silos.Silos[0].Id], token => job.OnCluster(cluster, token))];
+        if (spark is not null)
+            contenders.Add(new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token)));
+
+        await Comparison.RunAsync(job.Title, contenders, runs, cancellationToken);
     }
 
     private static Job Words(string file, long bytes)
@@ -65,6 +64,7 @@ internal static partial class SparkCommand
             WHERE word <> '' GROUP BY word ORDER BY n DESC, word LIMIT {TopWordsContender.Top}
             """;
         return new Job(
+            $"word count, {new FileInfo(file).Length / 1e6:N0} MB",
             (cluster, token) => TopWordsContender.Job(cluster.Data, file).RunAsync(token),
             async (spark, token) => string.Join('\n', (await spark.QueryAsync(query, token)).Select(row => $"{row[0]} {row[1]}")),
             UsesSql: false);
@@ -74,7 +74,8 @@ internal static partial class SparkCommand
     private static Job Table(string file, long bytes)
     {
         LakeWork.WriteSales(file, bytes);
-        return new Job((cluster, token) => LakeWork.LoadAsync(cluster, file, token), async (spark, token) =>
+        var title = $"CSV to a table, {new FileInfo(file).Length / 1e6:N0} MB";
+        return new Job(title, (cluster, token) => LakeWork.LoadAsync(cluster, file, token), async (spark, token) =>
         {
             await spark.QueryAsync(
                 $"CREATE OR REPLACE TEMPORARY VIEW raw ({LakeWork.SalesColumns}) USING csv OPTIONS (path '{file}', header true)", token);
@@ -88,6 +89,7 @@ internal static partial class SparkCommand
     {
         LakeWork.Execute(Tpch.WriteTables(folder, scale));
         return new Job(
+            $"TPC-H, scale {scale}",
             (cluster, token) => AllAsync($"'{folder}/$1.parquet'", query => LakeWork.QueryAsync(cluster, query, token)),
             async (spark, token) =>
             {
@@ -111,6 +113,7 @@ internal static partial class SparkCommand
     private static partial Regex TableFile();
 
     internal sealed record Job(
+        string Title,
         Func<ClusterClient, CancellationToken, Task<string>> OnCluster,
         Func<PeerProcess, CancellationToken, Task<string>> OnSpark,
         bool UsesSql = true);

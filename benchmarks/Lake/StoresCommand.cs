@@ -37,13 +37,13 @@ internal static class StoresCommand
             var (local, stored) = (folder.File(name), $"store://main/{name}");
             write(local, bytes);
             var size = (await cluster.Files.PutAsync(local, stored, cancellationToken: cancellationToken)).Length;
-            var measurements = await Comparison.RunAsync(
+            await Comparison.RunAsync(
+                $"{title}, {size / 1e6:F0} MB",
                 [
                     new LakeContender("local file", [silos.Silos[0].Id], token => run(local, token)),
                     new LakeContender("store", [silos.Silos[0].Id], token => run(stored, token)),
                 ],
-                runs, (_, _, _) => { }, cancellationToken);
-            Report.Print($"{title}, {size / 1e6:F0} MB, {runs} alternating runs", measurements, size);
+                runs, cancellationToken);
         }
     }
 }

@@ -1,6 +1,5 @@
-using System.Globalization;
 using Cluster.Benchmarks.Measuring;
-using Spectre.Console;
+using Cluster.Benchmarks.Results;
 
 namespace Cluster.Benchmarks.Learning;
 
@@ -17,7 +16,7 @@ internal sealed record Contender(string Name, Func<Task<(double Seconds, double 
     /// <summary>The median processor time.</summary>
     public double Seconds => Statistics.Median([.. _runs.Select(run => run.Seconds)]);
 
-    /// <summary>Measures the contenders in turn and prints a table. The first one is Cluster.</summary>
+    /// <summary>Measures the contenders in turn.</summary>
     public static async Task CompareAsync(TrainingTask task, List<Contender> contenders, int runs)
     {
         for (var run = 0; run < runs; run++)
@@ -26,20 +25,12 @@ internal sealed record Contender(string Name, Func<Task<(double Seconds, double 
                 contender._runs.Add(await contender.Train());
         }
 
-        var table = new Table()
-            .Title(Markup.Escape($"{task.Name}, {Text("N0", task.Rows)} x {task.Columns}, {runs} alternating runs"))
-            .AddColumns("contender", "processor s", "least", "most", "ratio", "score", "MB");
         foreach (var contender in contenders)
         {
-            var seconds = contender._runs.ConvertAll(run => run.Seconds);
-            table.AddRow(
-                contender.Name, Text("G3", contender.Seconds), Text("G3", seconds.Min()), Text("G3", seconds.Max()),
-                Text("F2", contender.Seconds / contenders[0].Seconds), Text("F4", contender._runs[^1].Score),
-                Text("F0", contender.Bytes / 1e6));
+            Figures.Add($"{task.Name}, {task.Rows:N0}{(task.Columns > 0 ? $"×{task.Columns}" : "")}", contender.Name,
+                ("processor", "s", contender._runs.Select(run => run.Seconds)),
+                ("score", "", [contender._runs[^1].Score]),
+                ("memory", "MB", contender.Bytes is { } bytes ? [bytes / 1e6] : []));
         }
-
-        AnsiConsole.Write(table);
     }
-
-    private static string Text(string format, double? value) => value?.ToString(format, CultureInfo.InvariantCulture) ?? "";
 }

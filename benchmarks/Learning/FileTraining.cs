@@ -35,7 +35,7 @@ internal static class FileTraining
         var (ofOne, ofFour) = (await one.ConnectAsync(cancellationToken), await four.ConnectAsync(cancellationToken));
 
         List<Contender> contenders =
-            [new("Cluster, 1 silo", () => TrainAsync(one, ofOne)), new("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
+            [new("Cluster", () => TrainAsync(one, ofOne)), new("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
         if (peer is not null)
             contenders.Add(new($"pandas, {peer.Name}", () => peer.TrainAsync(cancellationToken)));
         for (var run = 0; run < Math.Min(WarmUps, runs); run++)

@@ -21,7 +21,7 @@ internal sealed class EtcdContender : ILockContender, IDisposable
         _leases = leases;
     }
 
-    public string Name => "etcd, 3 nodes";
+    public string Name => "etcd";
 
     public static async Task<EtcdContender> ConnectAsync(Uri node, int callers, CancellationToken cancellationToken)
     {

@@ -1,20 +1,10 @@
-using System.Globalization;
-using Cluster.Benchmarks.Measuring;
-using Spectre.Console;
+using Cluster.Benchmarks.Results;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>
-/// Runs the contenders in turn and prints medians. Each first gets an unmeasured run for JIT warm-up. A ratio is the first contender's
-/// throughput divided by another's.
-/// </summary>
+/// <summary>Runs the contenders in turn. Each first gets an unmeasured run for JIT warm-up.</summary>
 internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmUp)
 {
-    private const int PipeWidth = 160;
-
-    /// <summary>The results for the JSON report, one per contender and workload.</summary>
-    public List<object> Figures { get; } = [];
-
     public async Task RunAsync(LockWorkload workload, IReadOnlyList<ILockContender> contenders, CancellationToken cancellationToken)
     {
         var measured = contenders.ToDictionary(c => c, _ => new List<LockRun>());
@@ -33,53 +23,14 @@ internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmU
             }
         }
 
-        Print(workload, contenders, measured);
-    }
-
-    private void Print(LockWorkload workload, IReadOnlyList<ILockContender> contenders, Dictionary<ILockContender, List<LockRun>> measured)
-    {
-        if (Console.IsOutputRedirected)
-            AnsiConsole.Profile.Width = PipeWidth;
-
-        var table = new Table().Title(Markup.Escape(workload.Title))
-            .AddColumns("contender", "locks/s", "least", "most", "p50 us", "p99 us", "Jain", "cpu us", "ratio");
-        var first = Statistics.Median(measured[contenders[0]].Select(r => r.PerSecond));
-        foreach (var contender in contenders)
+        foreach (var (contender, own) in measured)
         {
-            var results = measured[contender];
-            var rate = Statistics.Median(results.Select(r => r.PerSecond));
-            var (p50, p99) =
-                (Statistics.Median(results.Select(r => r.Microseconds(.5))), Statistics.Median(results.Select(r => r.Microseconds(.99))));
-            var jain = Statistics.Median(results.Select(r => r.Jain));
-            double? processor = results[0].ProcessorMicroseconds is null
-                ? null
-                : Statistics.Median(results.Select(r => r.ProcessorMicroseconds!.Value));
-            table.AddRow(
-                Markup.Escape(contender.Name),
-                Number("N0", rate),
-                Number("N0", results.Min(r => r.PerSecond)),
-                Number("N0", results.Max(r => r.PerSecond)),
-                Number("N0", p50),
-                Number("N0", p99),
-                Number("F3", jain),
-                processor is null ? "" : Number("F1", processor.Value),
-                Number("F2", first / rate));
-            Figures.Add(new
-            {
-                workload = workload.Title,
-                contender = contender.Name,
-                perSecond = results.Select(r => r.PerSecond),
-                median = rate,
-                p50Microseconds = p50,
-                p99Microseconds = p99,
-                jain,
-                processorMicroseconds = processor,
-                ratio = first / rate,
-            });
+            Figures.Add(workload.Title, contender.Name,
+                ("rate", "/s", own.Select(run => run.PerSecond)),
+                ("p50", "us", own.Select(run => run.Microseconds(.5))),
+                ("p99", "us", own.Select(run => run.Microseconds(.99))),
+                ("fairness", "", own.Select(run => run.Jain)),
+                ("processor", "us", own.Select(run => run.ProcessorMicroseconds).OfType<double>()));
         }
-
-        AnsiConsole.Write(table);
     }
-
-    private static string Number(string format, double value) => value.ToString(format, CultureInfo.InvariantCulture);
 }

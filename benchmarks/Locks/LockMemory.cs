@@ -1,3 +1,4 @@
+using Cluster.Benchmarks.Results;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Silo.Locks.Protocol;
@@ -27,7 +28,7 @@ internal sealed class LockMemory : ILockShardHost
         Submit([new LockOp { Kind = LockOpKind.CheckedIn }]);
     }
 
-    public static void Print()
+    public static void Measure()
     {
         var memory = new LockMemory();
         memory.Acquire("warm", 1000);
@@ -45,9 +46,7 @@ internal sealed class LockMemory : ILockShardHost
 
         var held = GC.GetTotalMemory(forceFullCollection: true) - empty - idle;
         GC.KeepAlive(memory);
-        Console.WriteLine(
-            $"In a silo: {Idle:N0} names acquired and released take {idle:N0} B in all; "
-            + $"{Held:N0} held ones take {held / (double)Held:F0} B each, name included.");
+        Figures.Add("a silo's heap", "Cluster", ("held lock", "B", [held / (double)Held]), ($"{Idle:N0} released names", "B", [idle]));
     }
 
     void ILockShardHost.Send(string route, LockReply reply) => _received = reply;

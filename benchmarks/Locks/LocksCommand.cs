@@ -1,6 +1,5 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
-using System.Text.Json;
+using Cluster.Benchmarks.Measuring;
 using Cluster.Locks;
 using Cluster.Locks.Session;
 using Cluster.TestKit.Silos;
@@ -12,7 +11,6 @@ namespace Cluster.Benchmarks.Locks;
 internal static class LocksCommand
 {
     private const int Names = 1000;
-    private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static Command Create()
     {
@@ -41,10 +39,10 @@ internal static class LocksCommand
         {
             Description = "Also measure encrypted connections, with the certificates that 'cluster certificates DIR' made.",
         };
-        var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
+        var beside = BesideClusters.CreateOption();
         var command = new Command("locks", "Locks beside DistributedLock on Redis and PostgreSQL, and etcd.")
         {
-            runs, seconds, warmUp, callers, silos, peers, only, tls, json,
+            runs, seconds, warmUp, callers, silos, peers, only, tls, beside,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(runs),
@@ -55,17 +53,17 @@ internal static class LocksCommand
             arguments.GetRequiredValue(peers).Split(','),
             arguments.GetRequiredValue(only),
             arguments.GetValue(tls)?.FullName,
-            arguments.GetValue(json)?.FullName,
+            arguments.GetRequiredValue(beside),
             cancellationToken));
         return command;
     }
 
     private static async Task RunAsync(
-        int runs, TimeSpan duration, TimeSpan warmUp, int callers, int siloCount, string[] peers, string[] only, string? tls, string? json,
-        CancellationToken cancellationToken)
+        int runs, TimeSpan duration, TimeSpan warmUp, int callers, int siloCount, string[] peers, string[] only, string? tls,
+        string[] beside, CancellationToken cancellationToken)
     {
         if (only.Contains("memory"))
-            LockMemory.Print();
+            LockMemory.Measure();
 
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
@@ -75,8 +73,8 @@ internal static class LocksCommand
             await using var others = new LockPeers(folder);
             await StartAsync(others, peers, callers, cancellationToken);
 
-            var own = new ClusterContender($"Cluster, {siloCount} silo processes", cluster.Locks, silos);
-            var strict = new ClusterContender("Cluster, each hand-off through a silo", Strict(cluster), silos);
+            await using var besides = new BesideClusters();
+            await besides.StartAsync(beside, siloCount, cancellationToken);
             await using var encrypted = tls is null ? null : await SiloProcesses.StartAsync(
                 NodeAssembly.Path,
                 siloCount,
@@ -86,38 +84,29 @@ internal static class LocksCommand
                     ["Cluster__Tls__CertificateFile"] = Path.Combine(tls, "silo.pem"),
                     ["Cluster__Tls__TrustedIssuers"] = Path.Combine(tls, "issuer.pem"),
                 });
-            ILockContender[] withTls = [], strictWithTls = [];
+            List<(string Name, SiloProcesses Silos, ClusterClient Client)> clusters = [("Cluster", silos, cluster), .. besides.All];
             if (encrypted is not null)
-            {
-                var client = await encrypted.ConnectAsync(cancellationToken);
-                withTls = [new ClusterContender("Cluster with TLS", client.Locks, encrypted)];
-                strictWithTls = [new ClusterContender("Cluster with TLS, each hand-off through a silo", Strict(client), encrypted)];
-            }
+                clusters.Add(("with TLS", encrypted, await encrypted.ConnectAsync(cancellationToken)));
 
-            var comparison = new LockComparison(runs, duration, warmUp);
-            var (all, names) = ($"{callers} callers", $"{Names} names");
-            foreach (var (key, workload) in new (string, LockWorkload)[]
+            ILockContender[] own = [.. clusters.Select(one => new ClusterContender(one.Name, one.Client.Locks, one.Silos))];
+            ILockContender[] strict = [.. clusters.Select(one => new ClusterContender(one.Name, Strict(one.Client), one.Silos))];
+            ILockContender[] all = [.. own, .. others.Contenders];
+            var (comparison, many) = (new LockComparison(runs, duration, warmUp), $"{callers} callers");
+            foreach (var (key, workload, contenders) in new (string, LockWorkload, ILockContender[])[]
             {
-                ("shared", new($"{all}, {names}", callers, (_, random) => $"shared/{random.Next(Names)}")),
-                (
-                    "own",
-                    new($"{all}, {names}, uncontended", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}")),
-                ("one", new($"{all}, 1 name", callers, (_, _) => "one")),
-                ("alone", new($"1 caller, {names}", 1, (_, random) => $"alone/{random.Next(Names)}")),
+                ("shared", new($"{many}, {Names:N0} names", callers, (_, random) => $"shared/{random.Next(Names)}"), all),
+                ("own", new($"{many}, own names", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}"), all),
+                ("one", new($"{many}, 1 name", callers, (_, _) => "one"), [.. strict, .. others.Contenders]),
+                ("one", new($"{many}, 1 name, local hand-off", callers, (_, _) => "one"), own),
+                ("alone", new("1 caller", 1, (_, random) => $"alone/{random.Next(Names)}"), all),
             })
             {
                 if (only.Contains(key))
-                {
-                    await comparison.RunAsync(
-                        workload,
-                        key == "one" ? [own, strict, .. strictWithTls, .. others.Contenders] : [own, .. withTls, .. others.Contenders],
-                        cancellationToken);
-                }
+                    await comparison.RunAsync(workload, contenders, cancellationToken);
             }
 
-            double? sticky = only.Contains("sticky") ? StickyReacquire.Measure(cluster, runs, duration) : null;
-            if (json is not null)
-                await WriteAsync(json, comparison, sticky, cancellationToken);
+            if (only.Contains("sticky"))
+                StickyReacquire.Measure(cluster, runs, duration);
         }
         finally
         {
@@ -144,23 +133,5 @@ internal static class LocksCommand
                 _ => throw new ArgumentException($"--peers {peer} is not one of redis, postgres, etcd and none."),
             });
         }
-    }
-
-    private static async Task WriteAsync(string file, LockComparison comparison, double? sticky, CancellationToken cancellationToken)
-    {
-        var report = new
-        {
-            machine = new
-            {
-                processors = Environment.ProcessorCount,
-                architecture = RuntimeInformation.ProcessArchitecture.ToString(),
-                system = RuntimeInformation.OSDescription,
-                runtime = RuntimeInformation.FrameworkDescription,
-            },
-            comparison.Figures,
-            stickyPerSecond = sticky,
-        };
-        await using var stream = File.Create(file);
-        await JsonSerializer.SerializeAsync(stream, report, Indented, cancellationToken);
     }
 }

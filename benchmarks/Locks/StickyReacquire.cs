@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 
 namespace Cluster.Benchmarks.Locks;
 
@@ -8,16 +8,8 @@ internal static class StickyReacquire
 {
     private const int Batch = 1000;
 
-    /// <summary>Prints and returns the median number of acquisitions per second.</summary>
-    public static double Measure(ClusterClient cluster, int runs, TimeSpan duration)
-    {
-        var rates = Enumerable.Range(0, runs + 1).Select(_ => Run(cluster, duration)).Skip(1).ToList();
-        var median = Statistics.Median(rates);
-        Console.WriteLine(
-            $"Sticky lock taken again by one caller: "
-            + $"{median / 1e6:F2} million a second (least {rates.Min() / 1e6:F2}, most {rates.Max() / 1e6:F2}).");
-        return median;
-    }
+    public static void Measure(ClusterClient cluster, int runs, TimeSpan duration) => Figures.Add(
+        "1 caller, sticky", "Cluster", ("rate", "/s", Enumerable.Range(0, runs + 1).Select(_ => Run(cluster, duration)).ToList().Skip(1)));
 
     private static double Run(ClusterClient cluster, TimeSpan duration)
     {

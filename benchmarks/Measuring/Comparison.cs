@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Benchmarks.Results;
 
 namespace Cluster.Benchmarks.Measuring;
 
@@ -8,10 +9,9 @@ namespace Cluster.Benchmarks.Measuring;
 /// </summary>
 internal static class Comparison
 {
-    public static async Task<IReadOnlyList<Measurement>> RunAsync(
-        IReadOnlyList<IContender> contenders, int runs, Action<string, int, double> measured, CancellationToken cancellationToken)
+    public static async Task RunAsync(string workload, IReadOnlyList<IContender> contenders, int runs, CancellationToken cancellationToken)
     {
-        var all = contenders.ToDictionary(contender => contender, _ => new List<MeasuredRun>());
+        var all = contenders.ToDictionary(contender => contender, _ => new List<(double Seconds, double? Processor, long Bytes)>());
         string? expected = null;
         for (var run = 0; run <= runs; run++)
         {
@@ -21,18 +21,23 @@ internal static class Comparison
                 PeakMemory.Begin();
                 var (processor, started) = (ProcessorTime.OfFamily(contender.Processes), Stopwatch.GetTimestamp());
                 var result = await contender.RunAsync(cancellationToken);
-                var elapsed = Stopwatch.GetElapsedTime(started).TotalSeconds;
-                all[contender].Add(new MeasuredRun(
-                    elapsed, (ProcessorTime.OfFamily(contender.Processes) - processor)?.TotalSeconds ?? 0,
+                all[contender].Add((
+                    Stopwatch.GetElapsedTime(started).TotalSeconds,
+                    (ProcessorTime.OfFamily(contender.Processes) - processor)?.TotalSeconds,
                     contender.Processes.Count > 0 ? PeakMemory.Total(contender.Processes) : PeakMemory.Bytes(own: !contender.IsOnSilos)));
                 expected ??= result;
                 if (result != expected)
                     throw new InvalidOperationException($"{contender.Name} came to {result}, {contenders[0].Name} to {expected}.");
-
-                measured(contender.Name, run, elapsed);
             }
         }
 
-        return [.. contenders.Select(contender => new Measurement(contender.Name, all[contender]))];
+        foreach (var (contender, own) in all)
+        {
+            Figures.Add(workload, contender.Name,
+                ("time", "s", own.Skip(1).Select(run => run.Seconds)),
+                ("first run", "s", [own[0].Seconds]),
+                ("processor", "s", own.Skip(1).Select(run => run.Processor).OfType<double>()),
+                ("memory", "MB", [own.Max(run => run.Bytes) / 1e6]));
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Transactions.Peers;
 using Cluster.TestKit.Silos;
 
@@ -28,51 +29,60 @@ internal static class IdleCommand
             DefaultValueFactory = _ => [0, 3, 9],
         };
         var command = new Command("idle", "The processor time of an idle silo.") { settle, silos };
-        command.SetAction(async (arguments, cancellationToken) =>
-        {
-            var wait = TimeSpan.FromSeconds(arguments.GetValue(settle));
-            foreach (var count in arguments.GetRequiredValue(silos))
-                await (count == 0 ? RunOrleansAsync(wait, cancellationToken) : RunAsync(count, wait, cancellationToken));
-        });
+        command.SetAction((arguments, token) =>
+            RunAsync(arguments.GetRequiredValue(silos), TimeSpan.FromSeconds(arguments.GetValue(settle)), token));
         return command;
     }
 
-    private static async Task RunOrleansAsync(TimeSpan settle, CancellationToken cancellationToken)
+    private static async Task RunAsync(int[] sizes, TimeSpan settle, CancellationToken cancellationToken)
     {
-        await using var plain = await OrleansSilos.StartAsync("memory", "-", cancellationToken);
-        await Task.Delay(settle, cancellationToken);
-        await MeasureAsync("of Orleans alone", [.. plain.ProcessIds], cancellationToken);
+        await using var plain = sizes.Contains(0) ? await OrleansSilos.StartAsync("memory", "-", cancellationToken) : null;
+        List<SiloProcesses> started = [];
+        try
+        {
+            foreach (var size in sizes.Where(size => size > 0))
+            {
+                started.Add(await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken));
+                await UseAsync(await started[^1].ConnectAsync(cancellationToken), cancellationToken);
+            }
+
+            await Task.Delay(settle, cancellationToken);
+            List<(string Name, int[] Processes)> clusters =
+                [.. started.Select(silos => ($"among {silos.Silos.Count}", silos.Silos.Select(silo => silo.Id).ToArray()))];
+            if (plain is not null)
+                clusters.Add(("Orleans alone", [.. plain.ProcessIds]));
+
+            var shares = await Task.WhenAll(clusters.Select(cluster => MeasureAsync(cluster.Processes, cancellationToken)));
+            foreach (var (cluster, runs) in clusters.Zip(shares))
+                Figures.Add("an idle silo", cluster.Name, ("processor", "%", runs));
+        }
+        finally
+        {
+            await Task.WhenAll(started.Select(silos => silos.DisposeAsync().AsTask()));
+        }
     }
 
-    private static async Task RunAsync(int count, TimeSpan settle, CancellationToken cancellationToken)
+    private static async Task UseAsync(ClusterClient cluster, CancellationToken cancellationToken)
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, count, cancellationToken);
-        var cluster = await silos.ConnectAsync(cancellationToken);
         for (var number = 0; number < 1000; number++)
         {
             await using var held = await cluster.Locks.AcquireAsync($"idle/{number}", cancellationToken);
             await cluster.Registers.Get<int>(held.Name).WriteAsync(number, cancellationToken: cancellationToken);
         }
-
-        await Task.Delay(settle, cancellationToken);
-        await MeasureAsync($"among {count}", [.. silos.Silos.Select(silo => silo.Id)], cancellationToken);
     }
 
-    private static async Task MeasureAsync(string name, int[] processes, CancellationToken cancellationToken)
+    /// <summary>Returns for each run the average silo's share of a processor, in percent.</summary>
+    private static async Task<List<double>> MeasureAsync(int[] processes, CancellationToken cancellationToken)
     {
-        var runs = new List<double[]>();
+        List<double> shares = [];
         for (var run = 0; run < Runs; run++)
         {
-            var (before, began) = (Array.ConvertAll(processes, Seconds), Stopwatch.GetTimestamp());
+            var (before, began) = (processes.Average(Seconds), Stopwatch.GetTimestamp());
             await Task.Delay(Run, cancellationToken);
-            runs.Add([.. processes.Zip(before, (id, start) => (Seconds(id) - start) / Stopwatch.GetElapsedTime(began).TotalSeconds)]);
+            shares.Add(100 * (processes.Average(Seconds) - before) / Stopwatch.GetElapsedTime(began).TotalSeconds);
         }
 
-        var shares = runs.ConvertAll(run => run.Average());
-        var busiest = Enumerable.Range(0, processes.Length).Max(silo => runs.Average(run => run[silo]));
-        Console.WriteLine(
-            $"An idle silo {name} takes {Statistics.Median(shares):P1} of a processor "
-            + $"({shares.Min():P1} to {shares.Max():P1} in {Runs} runs). The busiest takes {busiest:P1} on average.");
+        return shares;
     }
 
     private static double Seconds(int id)

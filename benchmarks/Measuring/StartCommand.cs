@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Cluster.Benchmarks.Results;
 
 namespace Cluster.Benchmarks.Measuring;
 
@@ -48,11 +49,8 @@ internal static class StartCommand
             }
         }
 
-        foreach (var same in times.GroupBy(time => (time.Work, time.Version), time => time.Seconds).OrderBy(same => same.Key.Work))
-        {
-            var (work, version) = same.Key;
-            Console.WriteLine($"{work,-30}{Statistics.Median(same),6:0.00} s ({same.Min():0.00} to {same.Max():0.00})  {version}");
-        }
+        foreach (var same in times.GroupBy(time => (time.Work, time.Version), time => time.Seconds))
+            Figures.Add(same.Key.Work, Path.GetRelativePath(".", same.Key.Version), ("time", "s", same));
     }
 
     /// <summary>Runs work that starts a cluster in a new folder, and then stops that cluster.</summary>

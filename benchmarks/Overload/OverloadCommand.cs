@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Registers;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Scale;
 using Cluster.Benchmarks.Servers;
 using Cluster.TestKit.Silos;
@@ -77,7 +78,7 @@ internal static class OverloadCommand
             await using var lease = cluster.Registers.CreateLease(TimeSpan.FromSeconds(10));
             await lease.WriteAsync($"leased/{row}", true, cancellationToken);
             PeakMemory.Begin();
-            await MeasureAsync(works, Array.ConvertAll(factors, factor => factor * Saturating[row]), runs, measured);
+            await MeasureAsync(works, Saturating[row], factors, runs, measured);
             Console.WriteLine($"  lock {(held.IsHeld ? "kept" : "LOST")}, lease {(lease.Lost.IsCancellationRequested ? "LOST" : "kept")}; "
                 + $"peak memory: silos {PeakMemory.Total(connected.Processes) >> 20:N0} MiB, "
                 + $"client {PeakMemory.Bytes(own: true) >> 20:N0} MiB");
@@ -89,25 +90,27 @@ internal static class OverloadCommand
             throw new InvalidOperationException($"The transfers changed the sum of the accounts by {sum}.");
     }
 
-    private static async Task MeasureAsync(OverloadWork[] works, int[] counts, int runs, TimeSpan measured)
+    private static async Task MeasureAsync(OverloadWork[] works, int saturating, int[] factors, int runs, TimeSpan measured)
     {
-        List<(string Work, int Callers, OverloadStep Step)> steps = [];
+        List<(string Work, int Factor, OverloadStep Step)> steps = [];
         for (var run = 0; run < runs; run++)
         {
-            foreach (var (callers, work) in counts.SelectMany(callers => works.Select(work => (callers, work))))
-                steps.Add((work.Name, callers, await OverloadStep.RunAsync(work, callers, Ramp, measured)));
+            foreach (var (factor, work) in factors.SelectMany(factor => works.Select(work => (factor, work))))
+                steps.Add((work.Name, factor, await OverloadStep.RunAsync(work, factor * saturating, Ramp, measured)));
         }
 
         foreach (var work in steps.GroupBy(step => step.Work))
         {
-            var byCallers = work.GroupBy(step => step.Callers, step => step.Step).ToList();
-            var best = byCallers.Max(RateOf);
-            foreach (var same in byCallers)
-            {
-                var (done, unknown) = (same.Sum(step => step.Done), same.Sum(step => step.Unknown));
-                Console.WriteLine($"{work.Key,-28} {same.Key,7:N0} callers {RateOf(same),8:N0} a second {RateOf(same) / best,5:P0}; "
-                    + $"{done,9:N0} done, {same.Sum(step => step.Refused),7:N0} without effect, {unknown,7:N0} unknown");
-            }
+            var loads = work.GroupBy(step => step.Factor, step => step.Step).ToList();
+            var last = loads[^1];
+            var calls = (double)last.Sum(step => step.Done + step.Refused + step.Unknown);
+            Figures.Add($"{work.Key}, {saturating} callers", "all",
+            [
+                .. loads.Select(load => ($"{load.Key}×", "/s", load.Select(step => step.Rate))),
+                ("share of best", "%", [100 * RateOf(last) / loads.Max(RateOf)]),
+                ("refused", "%", [100 * last.Sum(step => step.Refused) / calls]),
+                ("unknown", "%", [100 * last.Sum(step => step.Unknown) / calls]),
+            ]);
         }
     }
 

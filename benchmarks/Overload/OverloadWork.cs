@@ -26,7 +26,7 @@ internal sealed record OverloadWork(string Name, Func<int, Task> Call)
     public static OverloadWork Locks(ClusterClient cluster) =>
         new("locks", async number => await (await cluster.Locks.AcquireAsync($"overload/{number % (10 * Keys)}")).DisposeAsync());
 
-    public static OverloadWork Transfers(ClusterClient cluster) => new("transfers between registers", _ =>
+    public static OverloadWork Transfers(ClusterClient cluster) => new("transfers", _ =>
     {
         var first = Random.Shared.Next(Keys);
         var (from, to) = (Account(cluster, first), Account(cluster, first + 1 + Random.Shared.Next(Keys - 1)));
@@ -41,7 +41,7 @@ internal sealed record OverloadWork(string Name, Func<int, Task> Call)
     public static OverloadWork Sagas(ClusterClient cluster)
     {
         var opened = new ConcurrentDictionary<string, Task>();
-        return new("the sample's saga", async number =>
+        return new("sagas", async number =>
         {
             var destination = $"place-{number / SagasPerDestination}";
             const int All = SagasPerDestination;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Diagnostics;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Scale;
 
 namespace Cluster.Benchmarks.Overload;
@@ -37,13 +38,16 @@ internal static class SoakCommand
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var working = Task.WhenAll(work.Kinds.Select(kind => RepeatAsync(kind, failures, over.Token)));
 
-        Console.WriteLine("minute  memory MiB  register logs MiB  database MiB  store MiB  failures");
         using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1));
         for (var minute = 1; minute <= minutes && await timer.WaitForNextTickAsync(cancellationToken); minute++)
         {
             var folder = new DirectoryInfo(silos.Folder);
-            Console.WriteLine($"{minute,6}  {connected.Processes.Sum(MemoryOf) / 1048576.0,10:F0}  {SizeOf(folder, "registers"),17:F1}  "
-                + $"{SizeOf(folder, "cluster.db"),12:F1}  {SizeOf(folder, "files"),9:F1}  {failures.Count,8}");
+            Figures.Add($"minute {minute}", "Cluster",
+                ("memory", "MiB", [connected.Processes.Sum(MemoryOf) / 1048576.0]),
+                ("logs", "MiB", [SizeOf(folder, "registers")]),
+                ("database", "MiB", [SizeOf(folder, "cluster.db")]),
+                ("store", "MiB", [SizeOf(folder, "files")]),
+                ("failures", "", [failures.Count]));
         }
 
         await over.CancelAsync();

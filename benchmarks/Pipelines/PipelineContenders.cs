@@ -19,7 +19,7 @@ internal sealed class TopWordsContender(
         string.Join('\n', (await count(cancellationToken)).Select(word => $"{word.Word} {word.Count}"));
 
     public static TopWordsContender Job(ClusterData data, string input) =>
-        new("Cluster, WordCountAsync", isOnSilos: true, async cancellationToken =>
+        new("Cluster", isOnSilos: true, async cancellationToken =>
             (await data.WordCountAsync(new WordCountOptions { Paths = [input], Top = Top }, cancellationToken: cancellationToken)).Top
                 .Select(word => (word.Key, word.Value)));
 
@@ -28,7 +28,7 @@ internal sealed class TopWordsContender(
             .Select(word => (word.Key, word.Value)));
 
     public static TopWordsContender Linq(string input) =>
-        new("LINQ, one thread", isOnSilos: false, _ => Task.FromResult(File.ReadLines(input)
+        new("LINQ", isOnSilos: false, _ => Task.FromResult(File.ReadLines(input)
             .SelectMany(line => line.Words())
             .CountBy(word => word)
             .OrderByDescending(word => word.Value).ThenBy(word => word.Key, Utf8Order.Instance)
@@ -37,7 +37,7 @@ internal sealed class TopWordsContender(
             .ToList()
             .AsEnumerable()));
 
-    public static TopWordsContender DuckDb(string input) => new("DuckDB.NET", isOnSilos: false, async cancellationToken =>
+    public static TopWordsContender DuckDb(string input) => new("DuckDB", isOnSilos: false, async cancellationToken =>
     {
         await using var connection = new DuckDBConnection("DataSource=:memory:");
         await connection.OpenAsync(cancellationToken);

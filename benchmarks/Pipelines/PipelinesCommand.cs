@@ -41,23 +41,17 @@ internal static class PipelinesCommand
             var own = typeof(WordPipelines).Assembly.Location;
             File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
             var data = (await silos.ConnectAsync(cancellationToken)).Data;
-            var measurements = await Comparison.RunAsync(
+            await Comparison.RunAsync(
+                $"{new FileInfo(input).Length / 1e6:F0} MB of text",
                 [
                     TopWordsContender.Job(data, input),
-                    TopWordsContender.Pipeline("Pipeline, recognised", WordPipelines.Recognised(data, input)),
-                    TopWordsContender.Pipeline("Pipeline, a function over bytes", WordPipelines.CalledWithBytes(data, input)),
-                    TopWordsContender.Pipeline("Pipeline, a function over strings", WordPipelines.Called(data, input)),
+                    TopWordsContender.Pipeline("Cluster, Words()", WordPipelines.Recognised(data, input)),
+                    TopWordsContender.Pipeline("Cluster, over bytes", WordPipelines.CalledWithBytes(data, input)),
+                    TopWordsContender.Pipeline("Cluster, over strings", WordPipelines.Called(data, input)),
                     .. alone ? [] : new[] { TopWordsContender.Linq(input), TopWordsContender.DuckDb(input) },
                 ],
                 runs,
-                (_, _, _) => { },
                 cancellationToken);
-            var size = new FileInfo(input).Length;
-            Report.Print(
-                $"The {TopWordsContender.Top} most frequent words of {size / 1e6:F0} MB, {siloCount} silo processes, "
-                    + $"{Environment.ProcessorCount} cores, {runs} alternating runs",
-                measurements,
-                size);
         }
         finally
         {

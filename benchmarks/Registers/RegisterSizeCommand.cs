@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Servers;
 using Cluster.Registers;
 using Cluster.TestKit.Silos;
@@ -53,11 +53,6 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         return seconds;
     }
 
-    private static void PrintMedians(string what, IEnumerable<double> own, IEnumerable<double> peer) => Console.WriteLine(
-        $"{what}: Cluster {Statistics.Median(own):F1} s ({own.Min():F1} to {own.Max():F1}), "
-        + $"etcd {Statistics.Median(peer):F1} s ({peer.Min():F1} to {peer.Max():F1}); "
-        + $"{Statistics.Median(peer) / Statistics.Median(own):F2} times as fast");
-
     /// <summary>The contenders take turns. Each is killed at the end of its turn, and restarts in its next one.</summary>
     private async Task RunAsync(int runs, bool withEtcd, bool isExpiring)
     {
@@ -73,10 +68,11 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
                 other.Add(await peer());
         }
 
-        if (other.Count == 0)
-            return;
-        PrintMedians("restart of all", own.Select(run => run.Restart), other.Select(run => run.Restart));
-        PrintMedians("a new disk", own.Select(run => run.NewDisk), other.Select(run => run.NewDisk));
+        foreach (var (name, turns) in new[] { ("Cluster", own), ("etcd", other) }.Where(one => one.Item2.Count > 0))
+        {
+            Figures.Add("restart of all", name, ("time", "s", turns.Select(turn => turn.Restart)));
+            Figures.Add("a new disk catches up", name, ("time", "s", turns.Select(turn => turn.NewDisk)));
+        }
     }
 
     /// <summary>Writes the registers, kills the silos, and returns the function that runs one turn.</summary>
@@ -91,7 +87,7 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         await TimeAsync("Cluster, writing", () => WriteAsync(registers, count, isExpiring ? TimeSpan.FromSeconds(5) : null));
         if (isExpiring)
             await TimeAsync("Cluster, until the disk holds under 16 MB", () => UntilAsync(() => Task.FromResult(OnDisk(folder) < 16e6)));
-        await EndTurnAsync("Cluster, written");
+        await EndTurnAsync("after writing");
         return async () =>
         {
             var restart = await TimeAsync("Cluster, restart of all", async () =>
@@ -99,7 +95,7 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
                 await silos.RestartAllAsync(cancellationToken);
                 await SettleAsync(silos);
             });
-            await PrintAsync("Cluster, restarted");
+            await MeasureAsync("after a restart");
             silos.Silos[2].Kill();
             Directory.Delete(folder, recursive: true);
             await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
@@ -108,15 +104,15 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
                 await silos.RestartAsync(2, cancellationToken);
                 await SettleAsync(silos);
             });
-            await EndTurnAsync("Cluster, disk replaced");
+            await EndTurnAsync("with a new disk");
             return new Recovery(restart, newDisk);
         };
 
-        Task PrintAsync(string when) => PrintSizeAsync(when, silos.Silos.Select(silo => silo.Id), empty, folder);
+        Task MeasureAsync(string when) => MeasureSizeAsync(when, "Cluster", silos.Silos.Select(silo => silo.Id), empty, folder);
 
         async Task EndTurnAsync(string when)
         {
-            await PrintAsync(when);
+            await MeasureAsync(when);
             await silos.DisconnectAsync();
             foreach (var silo in silos.Silos)
                 silo.Kill();
@@ -134,7 +130,7 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
 
         // Few keys in each transaction: etcd keeps up to 100,000 of them in memory.
         await TimeAsync("etcd, writing", () => InBatchesAsync(count, 8, 128, (batch, names) => keys.PutAsync(batch, names, Value())));
-        await PrintAsync("etcd, written");
+        await MeasureAsync("after writing");
         await etcd.KillAllAsync();
         return async () =>
         {
@@ -143,30 +139,32 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
                 await etcd.StartAllAsync(cancellationToken);
                 await ReadFromAllAsync(nodes);
             });
-            await PrintAsync("etcd, restarted");
+            await MeasureAsync("after a restart");
             await etcd.LoseDiskAsync(cancellationToken);
             var newDisk = await TimeAsync("etcd, from the start on a new disk until it reads", async () =>
             {
                 await etcd.StartEmptyAsync(cancellationToken);
                 await ReadFromAllAsync(nodes);
             });
-            await PrintAsync("etcd, disk replaced");
+            await MeasureAsync("with a new disk");
             await etcd.KillAllAsync();
             return new Recovery(restart, newDisk);
         };
 
-        Task PrintAsync(string when) => PrintSizeAsync(when, etcd.ProcessIds, empty, etcd.FolderOf(2));
+        Task MeasureAsync(string when) => MeasureSizeAsync(when, "etcd", etcd.ProcessIds, empty, etcd.FolderOf(2));
     }
 
-    /// <summary>Prints the resident memory of the largest process, and its overhead per register, excluding name and value.</summary>
-    private async Task PrintSizeAsync(string when, IEnumerable<int> processes, double empty, string folder)
+    /// <summary>Measures once the resident memory of the largest process per register, excluding name and value.</summary>
+    private async Task MeasureSizeAsync(string when, string contender, IEnumerable<int> processes, double empty, string folder)
     {
+        if (Figures.All.Any(figure => figure.Workload == when && figure.Contender == contender))
+            return;
+
         await Task.Delay(Rest, cancellationToken);
-        var resident = Resident(processes);
-        var each = (resident - empty) / count - NameBytes - valueBytes;
-        Console.WriteLine(
-            $"{when}: {resident / 1e6:F0} MB resident ({empty / 1e6:F0} MB empty), {each:F0} bytes a register beside name and value, "
-            + $"{OnDisk(folder) / 1e6:F0} MB on disk");
+        Figures.Add(when, contender,
+            ("overhead", "B", [((Resident(processes) - empty) / count) - NameBytes - valueBytes]),
+            ("disk", "MB", [OnDisk(folder) / 1e6]),
+            ("empty", "MB", [empty / 1e6]));
     }
 
     private byte[] Value() => new byte[valueBytes];

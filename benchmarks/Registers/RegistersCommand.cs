@@ -1,12 +1,10 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Registers.Akka;
+using Cluster.Benchmarks.Results;
 using Cluster.Benchmarks.Servers;
 using Cluster.Registers;
 using Cluster.TestKit.Silos;
-using Spectre.Console;
 
 namespace Cluster.Benchmarks.Registers;
 
@@ -17,10 +15,10 @@ namespace Cluster.Benchmarks.Registers;
 internal static class RegistersCommand
 {
     private const int ValueBytes = 100;
-    private const int PipeWidth = 160;
 
     private static readonly string[] AllPeers = ["etcd", "redis", "akka"];
-    private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web) { WriteIndented = true };
+    private static readonly byte[] Value = new byte[ValueBytes];
+    private static readonly string Text = new('x', ValueBytes);
 
     public static Command Create()
     {
@@ -43,21 +41,16 @@ internal static class RegistersCommand
             Description = "Which of etcd, redis, akka; none for Cluster alone.",
             DefaultValueFactory = _ => string.Join(',', AllPeers),
         };
-        var only =
-            new Option<string>("--only") { Description = "Only workloads whose titles have this text.", DefaultValueFactory = _ => "" };
-        var beside = new Option<string?>("--beside")
+        var only = new Option<string[]>("--only")
         {
-            Description = "Also measure strong operations of silos with this variable, such as Cluster__Silo__Links=false.",
+            Description = "Only workloads whose titles have one of these texts.",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => [""],
         };
-        beside.Validators.Add(given =>
-        {
-            if (given.GetValueOrDefault<string>()?.Contains('=') == false)
-                given.AddError("Write --beside NAME=VALUE.");
-        });
-        var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
+        var beside = BesideClusters.CreateOption();
         var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.")
         {
-            runs, seconds, warmUp, settle, callers, peers, only, beside, json,
+            runs, seconds, warmUp, settle, callers, peers, only, beside,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(runs),
@@ -67,18 +60,16 @@ internal static class RegistersCommand
             arguments.GetValue(callers),
             arguments.GetRequiredValue(peers).Split(','),
             arguments.GetRequiredValue(only),
-            arguments.GetValue(beside),
-            arguments.GetValue(json)?.FullName,
+            arguments.GetRequiredValue(beside),
             cancellationToken));
         return command;
     }
 
     private static async Task RunAsync(
-        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string only, string? beside,
-        string? json, CancellationToken cancellationToken)
+        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string[] only, string[] beside,
+        CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
-        var figures = new List<object>();
         try
         {
             await using var etcd = new EtcdServers();
@@ -88,120 +79,92 @@ internal static class RegistersCommand
             await using var redis = peers.Contains("redis") ? await RedisReplicas.StartAsync(folder, callers, cancellationToken) : null;
             await using var akka = peers.Contains("akka") ? await AkkaNodes.StartAsync(cancellationToken) : null;
 
-            if ("from a client".Contains(only, StringComparison.Ordinal) || !only.Contains("silo", StringComparison.Ordinal))
+            if (!only.All(text => text.Contains("silo", StringComparison.Ordinal)))
             {
                 await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken);
-                var cluster = await silos.ConnectAsync(cancellationToken);
-                await using var others = beside?.Split('=', 2) is [var name, var value]
-                    ? await SiloProcesses.StartAsync(
-                        NodeAssembly.Path, 3, cancellationToken, new Dictionary<string, string> { [name] = value })
-                    : null;
-                var other = others is null ? null : await others.ConnectAsync(cancellationToken);
-                figures.AddRange(await CompareAsync(
-                    FromAClient(cluster.Registers, other?.Registers, keys, redis, akka?.Here, callers), only, runs, duration, warmUp,
-                    settle));
+                await using var besides = new BesideClusters();
+                await besides.StartAsync(beside, 3, cancellationToken);
+                (string, ClusterRegisters)[] clusters =
+                [
+                    ("Cluster", (await silos.ConnectAsync(cancellationToken)).Registers),
+                    .. besides.All.Select(other => (other.Name, other.Client.Registers)),
+                ];
+                await CompareAsync(FromAClient(clusters, keys, redis, akka?.Here, callers), only, runs, duration, warmUp, settle);
             }
 
-            if (only.Length == 0 || only.Contains("silo", StringComparison.Ordinal))
+            if (only.Any(text => text is "" || text.Contains("silo", StringComparison.Ordinal)))
             {
                 await using var silo = await LocalSilo.StartAsync(cancellationToken);
-                figures.AddRange(await CompareAsync(InASilo(silo.Registers, akka?.Here, callers), only, runs, duration, warmUp, settle));
+                await CompareAsync(InASilo(silo.Registers, akka?.Here, callers), only, runs, duration, warmUp, settle);
             }
         }
         finally
         {
             folder.Delete(recursive: true);
         }
-
-        if (json is not null)
-            await File.WriteAllTextAsync(json, JsonSerializer.Serialize(figures, Indented), cancellationToken);
     }
 
     private static IEnumerable<RegisterWorkload> FromAClient(
-        ClusterRegisters registers, ClusterRegisters? beside, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
+        (string Name, ClusterRegisters Registers)[] clusters, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
     {
-        var (value, text) = (new byte[ValueBytes], new string('x', ValueBytes));
-        RegisterContender Write(string name, ConsistencyLevel level) =>
-            new(name, async (_, register) => await registers.Get<byte[]>(register).WriteAsync(value, level));
-        RegisterContender Read(string name, ConsistencyLevel level) =>
-            new(name, async (_, register) => await registers.Get<byte[]>(register).ReadAsync(level));
         foreach (var count in new[] { callers, 1 })
         {
-            var who = count == 1 ? "1 caller" : $"{count} callers";
-            yield return Workload($"strong writes of {ValueBytes} bytes, from a client, {who}", count,
-                Write("Cluster, strong: on a majority's disks", ConsistencyLevel.Strong),
-                beside is null ? null : new("Cluster, --beside", async (_, name) => await beside.Get<byte[]>(name).WriteAsync(value)),
-                etcd is null ? null : new("etcd, put", (caller, name) => etcd.PutAsync(caller, name, value)),
-                redis is null ? null : new("Redis, SET and WAIT 1: in memory", (caller, name) => redis.SetAsync(caller, name, value)),
-                akka is null ? null : new("Akka, majority: in memory", (_, name) => akka.WriteAsync(name, text, ofMajority: true)));
-            yield return Workload($"strong reads, from a client, {who}", count,
-                Read("Cluster, strong", ConsistencyLevel.Strong),
-                beside is null ? null : new("Cluster, --beside", async (_, name) => await beside.Get<byte[]>(name).ReadAsync()),
-                etcd is null ? null : new("etcd, linearizable", (caller, name) => etcd.GetAsync(caller, name, isSerializable: false)),
-                akka is null ? null : new("Akka, majority", (_, name) => akka.ReadAsync(name, ofMajority: true)));
-            yield return Workload($"eventual writes of {ValueBytes} bytes, from a client, {who}", count,
-                Write("Cluster, eventual: on one disk", ConsistencyLevel.Eventual),
-                Write("Cluster, weak: in memory", ConsistencyLevel.Weak));
-            yield return Workload($"eventual reads, from a client, {who}", count,
-                Read("Cluster, eventual", ConsistencyLevel.Eventual),
-                Read("Cluster, bounded staleness of 1 s", ConsistencyLevel.BoundedStaleness(TimeSpan.FromSeconds(1))),
-                etcd is null ? null : new("etcd, serializable", (caller, name) => etcd.GetAsync(caller, name, isSerializable: true)));
+            yield return Workload("strong write", count, Write(ConsistencyLevel.Strong),
+                etcd is null ? null : new("etcd", (caller, name) => etcd.PutAsync(caller, name, Value)),
+                redis is null ? null : new("Redis", (caller, name) => redis.SetAsync(caller, name, Value)),
+                akka is null ? null : new("Akka", (_, name) => akka.WriteAsync(name, Text, ofMajority: true)));
+            yield return Workload("strong read", count, Read(ConsistencyLevel.Strong),
+                etcd is null ? null : new("etcd", (caller, name) => etcd.GetAsync(caller, name, isSerializable: false)),
+                akka is null ? null : new("Akka", (_, name) => akka.ReadAsync(name, ofMajority: true)));
+            yield return Workload("eventual read", count, Read(ConsistencyLevel.Eventual),
+                etcd is null ? null : new RegisterContender("etcd", (caller, name) => etcd.GetAsync(caller, name, isSerializable: true)));
+            yield return Workload("bounded read", count, Read(ConsistencyLevel.BoundedStaleness(TimeSpan.FromSeconds(1))));
+            yield return Workload("eventual write", count, Write(ConsistencyLevel.Eventual));
+            yield return Workload("weak write", count, Write(ConsistencyLevel.Weak));
         }
+
+        RegisterContender[] Write(ConsistencyLevel level) => Array.ConvertAll(clusters, cluster =>
+            new RegisterContender(cluster.Name, async (_, name) => await cluster.Registers.Get<byte[]>(name).WriteAsync(Value, level)));
+        RegisterContender[] Read(ConsistencyLevel level) => Array.ConvertAll(clusters, cluster =>
+            new RegisterContender(cluster.Name, async (_, name) => await cluster.Registers.Get<byte[]>(name).ReadAsync(level)));
     }
 
     private static IEnumerable<RegisterWorkload> InASilo(ClusterRegisters registers, AkkaNode? akka, int callers)
     {
-        var (value, text) = (new byte[ValueBytes], new string('x', ValueBytes));
-        RegisterContender Write(string name, ConsistencyLevel level, RegisterDurability durability = RegisterDurability.Durable) =>
-            new(name, async (_, register) => await registers.Get<byte[]>(register, durability).WriteAsync(value, level));
-        RegisterContender Read(string name, ConsistencyLevel level, RegisterDurability durability = RegisterDurability.Durable) =>
-            new(name, async (_, register) => await registers.Get<byte[]>(register, durability).ReadAsync(level));
         foreach (var count in new[] { callers, 1 })
         {
-            var who = count == 1 ? "1 caller" : $"{count} callers";
-            yield return Workload($"writes of {ValueBytes} bytes, from code in a silo, {who}", count,
-                Write("Cluster, eventual: register in memory", ConsistencyLevel.Eventual, RegisterDurability.Replicated),
-                akka is null ? null : new("Akka, local: in memory", (_, name) => akka.WriteAsync(name, text, ofMajority: false)),
-                Write("Cluster, weak: in memory at first", ConsistencyLevel.Weak),
-                Write("Cluster, eventual: on one disk", ConsistencyLevel.Eventual),
-                Write("Cluster, strong: on a majority's disks", ConsistencyLevel.Strong));
-            yield return Workload($"reads, from code in a silo, {who}", count,
-                Read("Cluster, eventual: register in memory", ConsistencyLevel.Eventual, RegisterDurability.Replicated),
-                akka is null ? null : new("Akka, local", (_, name) => akka.ReadAsync(name, ofMajority: false)),
-                Read("Cluster, eventual", ConsistencyLevel.Eventual),
-                Read("Cluster, strong", ConsistencyLevel.Strong));
+            yield return Workload("in-silo weak write", count, Write(ConsistencyLevel.Weak),
+                akka is null ? null : new RegisterContender("Akka", (_, name) => akka.WriteAsync(name, Text, ofMajority: false)));
+            yield return Workload("in-silo eventual read", count, Read(ConsistencyLevel.Eventual),
+                akka is null ? null : new RegisterContender("Akka", (_, name) => akka.ReadAsync(name, ofMajority: false)));
+            yield return Workload("in-silo write in memory", count, Write(ConsistencyLevel.Eventual, RegisterDurability.Replicated));
+            yield return Workload("in-silo write to one disk", count, Write(ConsistencyLevel.Eventual));
+            yield return Workload("in-silo write to a majority", count, Write(ConsistencyLevel.Strong));
+            yield return Workload("in-silo read of a majority", count, Read(ConsistencyLevel.Strong));
         }
+
+        RegisterContender[] Write(ConsistencyLevel level, RegisterDurability durability = RegisterDurability.Durable) =>
+            [new("Cluster", async (_, name) => await registers.Get<byte[]>(name, durability).WriteAsync(Value, level))];
+        RegisterContender[] Read(ConsistencyLevel level) =>
+            [new("Cluster", async (_, name) => await registers.Get<byte[]>(name).ReadAsync(level))];
     }
 
-    private static RegisterWorkload Workload(string title, int callers, params RegisterContender?[] contenders) =>
-        new(title, callers, [.. contenders.OfType<RegisterContender>()]);
+    private static RegisterWorkload Workload(string operation, int callers, RegisterContender[] own, params RegisterContender?[] peers) =>
+        new($"{operation}, {callers} {(callers == 1 ? "caller" : "callers")}", callers, [.. own, .. peers.OfType<RegisterContender>()]);
 
-    private static async Task<List<object>> CompareAsync(
-        IEnumerable<RegisterWorkload> workloads, string only, int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle)
+    private static async Task CompareAsync(
+        IEnumerable<RegisterWorkload> workloads, string[] only, int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle)
     {
-        var figures = new List<object>();
-        var isTouched = false;
-        foreach (var workload in workloads)
-        {
-            if (!isTouched)
-            {
-                // The first workload writes. Use it to create every register that later workloads read.
-                isTouched = true;
-                await Task.WhenAll(workload.Contenders.Select(RegisterWorkload.TouchAllAsync));
-            }
-
-            if (workload.Title.Contains(only, StringComparison.Ordinal))
-                figures.AddRange(await CompareAsync(workload, runs, duration, figures.Count == 0 && settle > warmUp ? settle : warmUp));
-        }
-
-        return figures;
+        // The first workload writes. Use it to create every register that later workloads read.
+        var all = workloads.ToList();
+        await Task.WhenAll(all[0].Contenders.Select(RegisterWorkload.TouchAllAsync));
+        var chosen = all.Where(workload => only.Any(text => workload.Title.Contains(text, StringComparison.Ordinal)));
+        foreach (var (index, workload) in chosen.Index())
+            await CompareAsync(workload, runs, duration, index == 0 && settle > warmUp ? settle : warmUp);
     }
 
-    /// <summary>
-    /// Runs the contenders in turn and prints medians. Each first gets a longer, unmeasured warm-up run. A ratio is the first contender's
-    /// throughput divided by another's.
-    /// </summary>
-    private static async Task<List<object>> CompareAsync(RegisterWorkload workload, int runs, TimeSpan duration, TimeSpan warmUp)
+    /// <summary>Runs the contenders in turn. Each first gets a longer, unmeasured warm-up run.</summary>
+    private static async Task CompareAsync(RegisterWorkload workload, int runs, TimeSpan duration, TimeSpan warmUp)
     {
         var measured = workload.Contenders.ToDictionary(contender => contender, _ => new List<RegisterRun>());
         for (var run = -1; run < runs; run++)
@@ -215,48 +178,13 @@ internal static class RegistersCommand
             }
         }
 
-        if (Console.IsOutputRedirected)
-            AnsiConsole.Profile.Width = PipeWidth;
-
-        var table = new Table().Title(Markup.Escape(workload.Title))
-            .AddColumns("contender", "ops/s", "least", "most", "p50 us", "p99 us", "processor us", "ratio");
-        var first = Statistics.Median(measured[workload.Contenders[0]].Select(run => run.PerSecond));
-        var figures = new List<object>();
-        foreach (var contender in workload.Contenders)
+        foreach (var (contender, own) in measured)
         {
-            var results = measured[contender];
-            var rate = Statistics.Median(results.Select(run => run.PerSecond));
-            var (p50, p99) = (
-                Statistics.Median(results.Select(run => run.Microseconds(.5))),
-                Statistics.Median(results.Select(run => run.Microseconds(.99))));
-            var processor = results.Exists(run => run.ProcessorMicroseconds is null)
-                ? (double?)null
-                : Statistics.Median(results.Select(run => run.ProcessorMicroseconds!.Value));
-            table.AddRow(
-                Markup.Escape(contender.Name),
-                Number("N0", rate),
-                Number("N0", results.Min(run => run.PerSecond)),
-                Number("N0", results.Max(run => run.PerSecond)),
-                Number(p50 < 10 ? "F1" : "N0", p50),
-                Number(p99 < 10 ? "F1" : "N0", p99),
-                processor is { } used ? Number(used < 10 ? "F1" : "N0", used) : "",
-                Number("F2", first / rate));
-            figures.Add(new
-            {
-                workload = workload.Title,
-                contender = contender.Name,
-                median = rate,
-                perSecond = results.Select(run => run.PerSecond),
-                p50,
-                p99,
-                processor,
-                ratio = first / rate,
-            });
+            Figures.Add(workload.Title, contender.Name,
+                ("rate", "/s", own.Select(run => run.PerSecond)),
+                ("p50", "us", own.Select(run => run.Microseconds(.5))),
+                ("p99", "us", own.Select(run => run.Microseconds(.99))),
+                ("processor", "us", own.Select(run => run.ProcessorMicroseconds).OfType<double>()));
         }
-
-        AnsiConsole.Write(table);
-        return figures;
     }
-
-    private static string Number(string format, double value) => value.ToString(format, CultureInfo.InvariantCulture);
 }

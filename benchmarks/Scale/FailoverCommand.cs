@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Scale;
@@ -21,8 +22,8 @@ internal static class FailoverCommand
         var count = new Option<int>("--silos") { Description = "The size of the cluster.", DefaultValueFactory = _ => 6 };
         var beside = new Option<string[]>("--beside") { Description = "The silo program of another version, for a second cluster." };
         var command = new Command("failover", "How long writes and locks wait after a silo is killed.") { count, beside };
-        command.SetAction((arguments, cancellationToken) =>
-            RunAsync([NodeAssembly.Path, .. arguments.GetValue(beside) ?? []], arguments.GetValue(count), cancellationToken));
+        command.SetAction((arguments, token) =>
+            RunAsync([NodeAssembly.Path, .. arguments.GetValue(beside)!.Select(Path.GetFullPath)], arguments.GetValue(count), token));
         return command;
     }
 
@@ -65,8 +66,8 @@ internal static class FailoverCommand
 
         foreach (var runs in times.GroupBy(time => time.Program))
         {
-            Console.WriteLine($"median: writes {Statistics.Median(runs.Select(run => run.Writes)):F2} s, "
-                + $"locks {Statistics.Median(runs.Select(run => run.Locks)):F2} s  {runs.Key}");
+            Figures.Add("writes", BesideClusters.NameOf(runs.Key), ("time", "s", runs.Select(run => run.Writes)));
+            Figures.Add("locks", BesideClusters.NameOf(runs.Key), ("time", "s", runs.Select(run => run.Locks)));
         }
     }
 

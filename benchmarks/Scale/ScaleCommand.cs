@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Benchmarks.Results;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Scale;
@@ -26,17 +27,19 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
     private static readonly Option<int> WarmUps = new("--warm-ups") { Description = "Runs before those.", DefaultValueFactory = _ => 3 };
     private static readonly Option<string?> Inputs = new("--inputs") { Description = "A folder that keeps the generated files." };
     private static readonly Option<string?> Node = new("--node") { Description = "Another silo program. Transfers need Cluster.Bank.dll." };
-    private static readonly Option<string?> Json = new("--json") { Description = "Add the figures to this file, or replace them there." };
     private static readonly Option<string?> Plot = new("--plot") { Description = "Draw gain against silos into this SVG file." };
+    private static readonly Option<bool> DefaultSplits = new("--default-splits") { Description = "Do not split small work more finely." };
 
-    private readonly ScaleReport _report = new(arguments.GetValue(Json), arguments.GetValue(Plot));
+    private readonly List<ScaleRow> _rows = [];
     private readonly double _size = arguments.GetValue(Size);
+
+    private double SplitFactor => arguments.GetValue(DefaultSplits) ? 1 : Math.Min(1, _size);
 
     public static Command Create()
     {
         var command = new Command("scale", "What more silos gain: the busiest silo's processor time for the same work. Needs Linux and ss.")
         {
-            Only, Silos, Size, Runs, WarmUps, Inputs, Node, Json, Plot,
+            Only, Silos, Size, Runs, WarmUps, Inputs, Node, Plot, DefaultSplits,
         };
         command.SetAction((arguments, cancellationToken) => new ScaleCommand(arguments, cancellationToken).RunAsync());
         return command;
@@ -52,16 +55,12 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
 
         using var temporary = new TemporaryFolder();
         var data = new DataWork(Path.GetFullPath(arguments.GetValue(Inputs) ?? temporary.Path), _size);
-        try
-        {
-            await RunAsync(CoordinationWork.Rows, row => CoordinationWork.Create(row, _size), [3, 9]);
-            await RunAsync(DataWork.Rows, data.Create, [1, 6]);
-            return 0;
-        }
-        finally
-        {
-            _report.Print();
-        }
+        await RunAsync(CoordinationWork.Rows, row => CoordinationWork.Create(row, _size), [3, 9]);
+        await RunAsync(DataWork.Rows, data.Create, [1, 6]);
+        if (arguments.GetValue(Plot) is { } plot)
+            await File.WriteAllTextAsync(plot, GainPlot.Draw(_rows), cancellationToken);
+
+        return 0;
     }
 
     private async Task RunAsync(string[] all, Func<string, ScaleWork> create, int[] defaultSizes)
@@ -84,7 +83,7 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
             }
 
             foreach (var (row, work) in rows.Zip(works))
-                _report.Add(await CompareAsync(row, work, clusters).WaitAsync(cancellationToken));
+                _rows.Add(await CompareAsync(row, work, clusters).WaitAsync(cancellationToken));
         }
         finally
         {
@@ -95,8 +94,8 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
     /// <summary>Splits work as on several machines, and disables file caching for queries. Environment variables override this.</summary>
     private Dictionary<string, string> Settings() => new Dictionary<string, string>
     {
-        ["Cluster__Sql__SplitBytes"] = $"{(long)((64 << 20) * Math.Min(1, _size))}",
-        ["Cluster__Learning__SplitBytes"] = $"{(long)((4 << 20) * Math.Min(1, _size))}",
+        ["Cluster__Sql__SplitBytes"] = $"{(long)((64 << 20) * SplitFactor)}",
+        ["Cluster__Learning__SplitBytes"] = $"{(long)((4 << 20) * SplitFactor)}",
         ["Cluster__Sql__CopyBytes"] = "0",
 
         // An upload of this program would include the libraries of all peers.
@@ -123,10 +122,12 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
                     point.Runs.Add(cost);
                 Console.WriteLine($"{row} on {point.Silos}, {(run > warmUps ? $"run {run - warmUps}" : $"warm-up {run}")}: "
                     + $"silos {string.Join(' ', cost.Silos.Select(seconds => $"{seconds:F2}"))}, client {cost.Client:F2}, "
-                    + $"elapsed {cost.Elapsed:F2} s, {ScaleReport.Count(cost.Messages)} messages");
+                    + $"elapsed {cost.Elapsed:F2} s, {Figure.Format(cost.Messages)} messages");
             }
         }
 
-        return new ScaleRow(row, work.Title, points);
+        var measured = new ScaleRow(row, work.Title, points);
+        measured.AddFigures();
+        return measured;
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Sql;
 using Cluster.TestKit.Silos;
 using DuckDB.NET.Data;
@@ -100,18 +101,13 @@ internal static class SqlBenchmarkCommand
                     foreach (var (name, query) in Queries.Where(query => query.Name.Contains(only, StringComparison.Ordinal)))
                     {
                         var text = Text(query, folder.FullName, format);
-                        var shared = new ClusterSqlContender(all, text, $"Cluster, shared by {siloCount} silos");
+                        var shared = new ClusterSqlContender(all, text, "Cluster, shared");
                         using var peer = new DuckDbSqlContender(text);
-                        var measurements = await Comparison.RunAsync(
-                            [peer, new ClusterSqlContender(one, text, "Cluster, one silo"), shared],
+                        await Comparison.RunAsync(
+                            $"{name}, {new FileInfo(file).Length / 1e6:F0} MB{(format == "csv" ? " of CSV" : "")}",
+                            [new ClusterSqlContender(one, text, "Cluster"), shared, peer],
                             runs,
-                            (_, _, _) => { },
                             cancellationToken);
-                        var size = new FileInfo(file).Length;
-                        Report.Print(
-                            string.Create(CultureInfo.InvariantCulture, $"{name}, {format}, {size / 1e6:N1} MB, {runs} alternating runs"),
-                            measurements,
-                            size);
                         Console.WriteLine(shared.Plan);
                     }
                 }
@@ -135,8 +131,7 @@ internal static class SqlBenchmarkCommand
         {
             var began = Stopwatch.GetTimestamp();
             await contender.RunAsync(cancellationToken);
-            Console.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"First answer of {contender.Name}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F3} s"));
+            Figures.Add("first answer", contender.Name, ("cold", "s", [Stopwatch.GetElapsedTime(began).TotalSeconds]));
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class DuckDbSqlContender(string query) : IContender, IDisposable
 {
     private readonly DuckDBConnection _connection = new("DataSource=:memory:;enable_external_file_cache=false");
 
-    public string Name => "DuckDB.NET";
+    public string Name => "DuckDB";
 
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using Cluster.Benchmarks.Lake;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Sql;
 using Cluster.TestKit.Silos;
 
@@ -17,6 +18,7 @@ internal static class ContinuousSql
         var bytes = Enumerable.Range(0, Files).Sum(file => Write(folder.File($"{file}.jsonl"), Lines, $"hash(range, {file}) % 10000"));
         await using var spark = isAlone ? null : new PeerProcess(folder.Path, "spark.py", heapGigabytes: 1);
         var job = new SparkCommand.Job(
+            $"continuous SQL, {bytes / 1e6:F0} MB",
             async (cluster, token) =>
             {
                 await using var stream = await CreateAsync(cluster, $"AS {Counts(folder.File("*.jsonl"))}", token);
@@ -28,8 +30,7 @@ internal static class ContinuousSql
                 await peer.QueryAsync($"FOLLOW {folder.File("*.jsonl")}", token);
                 return LakeWork.Digest(await peer.QueryAsync(Result, token));
             });
-        var measurements = await SparkCommand.RunAsync(job, spark, runs, cancellationToken);
-        Report.Print($"Continuous SQL, {bytes / 1e6:F0} MB, {runs} alternating runs", measurements, bytes);
+        await SparkCommand.RunAsync(job, spark, runs, cancellationToken);
     }
 
     /// <summary>Preloads all keys. Each epoch then adds a file of random keys, and sends the changes of the top 10 to a sink.</summary>
@@ -61,8 +62,7 @@ internal static class ContinuousSql
             times.Add(earlier.TotalSeconds);
         }
 
-        Console.WriteLine($"SQL top 10 of {keys:N0} keys, {epochs} epochs of {Lines:N0} events: epoch time {Statistics.Median(times):F3} s "
-            + $"({times.Min():F3} to {times.Max():F3}), peak of the silo and its workers {PeakMemory.Total(silo) / 1e6:F0} MB");
+        Figures.Add($"SQL top 10, {keys:N0} keys", "Cluster", ("epoch", "s", times), ("memory", "MB", [PeakMemory.Total(silo) / 1e6]));
     }
 
     public static string Counts(string files) => $"SELECT page, count(*) AS n FROM follow('{files}', "

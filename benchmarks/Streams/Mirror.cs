@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Silo.Data.Messages;
 using Cluster.Sql;
 using Cluster.TestKit.Silos;
@@ -77,14 +78,14 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, strin
                 await CatchUpAsync(run, copy, QueryCopyAsync, sql => ExecuteAsync($"ALTER STREAM {copy}_copy {sql}"), "START", "STOP");
         }
 
-        Console.WriteLine($"A copy of {Rows:N0} rows, {runs} alternating runs of {Changes:N0} changes:");
-        foreach (var own in results.Where(result => result.Run >= 2).GroupBy(result => result.Table))
+        var names = new[] { ("marked", "Cluster"), ("rewritten", "Cluster without vectors"), ("orders", "logical replication") };
+        foreach (var (table, name) in names)
         {
-            var name = own.Key switch { "orders" => "logical replication", "marked" => "with deletion vectors", _ => "without them" };
-            var seconds = own.Select(result => result.Seconds).ToList();
-            Console.WriteLine($"  {name}: {Changes / Statistics.Median(seconds):N0} changes/s "
-                + $"({seconds.Min():F1} to {seconds.Max():F1} s), processor {Statistics.Median([.. own.Select(one => one.Processor)]):F1} s"
-                + (own.Key == "orders" ? "" : $", {own.Average(result => result.Bytes) / 1e6:N0} MB written in a run"));
+            var own = results.FindAll(result => result.Run >= 2 && result.Table == table);
+            Figures.Add($"{Changes:N0} changes", name,
+                ("rate", "/s", own.Select(run => Changes / run.Seconds)),
+                ("processor", "s", own.Select(run => run.Processor)),
+                ("written", "MB", table == "orders" ? [] : own.Select(run => run.Bytes / 1e6)));
         }
 
         async Task CatchUpAsync(
@@ -128,9 +129,12 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, strin
 
         var (elapsed, changed) = (Stopwatch.GetElapsedTime(start).TotalSeconds, 1000 * seconds * rowBytes);
         await WaitUntilEqualAsync();
-        Console.WriteLine($"A copy of {Rows:N0} rows of {rowBytes:F0} bytes, {1000 * seconds / elapsed:N0} changes/s for {elapsed:F0} s: "
-            + $"{CountCommits() - commits} commits wrote {written.Bytes / 1e6:F1} MB for {changed / 1e6:F1} MB of changed rows, "
-            + $"{written.Bytes / changed:F1} times as much. Rewriting the large files later adds 4 to that factor.");
+        Figures.Add($"{Rows:N0} rows", "Cluster",
+            ("changed", "MB", [changed / 1e6]),
+            ("written", "MB", [written.Bytes / 1e6]),
+            ("factor", "", [written.Bytes / changed]),
+            ("commit interval", "s", [elapsed / (CountCommits() - commits)]),
+            ("rate", "/s", [1000 * seconds / elapsed]));
 
         int CountCommits() => folder.GetFiles("*.json", SearchOption.AllDirectories).Length;
 
@@ -169,11 +173,13 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, strin
 
         await writing;
         delays.Sort();
-        Console.WriteLine($"A joined sum over {rows:N0} orders, "
-            + $"{10 * (commits.Length - 1) / Stopwatch.GetElapsedTime(commits[0], commits[^1]).TotalSeconds:N0} changes/s for {seconds} s: "
-            + $"snapshot {snapshot:F1} s, commit to view p50 {Statistics.Median(delays):F2} s, p99 {delays[delays.Count * 99 / 100]:F2} s, "
-            + $"epoch {Statistics.Median(epochs.Values):F3} s (mean {epochs.Values.Average():F3}), "
-            + $"peak {PeakMemory.Total([silo]) / 1e6:F0} MB");
+        Figures.Add($"a joined sum of {rows:N0} orders", "Cluster",
+            ("p50", "ms", [1000 * Statistics.Median(delays)]),
+            ("p99", "ms", [1000 * delays[delays.Count * 99 / 100]]),
+            ("snapshot", "s", [snapshot]),
+            ("epoch", "s", [Statistics.Median(epochs.Values)]),
+            ("memory", "MB", [PeakMemory.Total([silo]) / 1e6]),
+            ("rate", "/s", [10 * (commits.Length - 1) / Stopwatch.GetElapsedTime(commits[0], commits[^1]).TotalSeconds]));
 
         async Task WriteAsync()
         {

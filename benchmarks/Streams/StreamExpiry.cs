@@ -1,4 +1,5 @@
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Streams;
 
 namespace Cluster.Benchmarks.Streams;
@@ -18,9 +19,10 @@ internal static class StreamExpiry
                 await stream.Job.PushAsync([next++], cancellationToken: cancellationToken);
 
             var status = await stream.WaitAsync(status => status.Stages.Count > 1);
-            Console.WriteLine(
-                $"minute {minute}: {status.Events * Clicks.NewKeys:N0} keys seen, {status.Stages[1].Entries:N0} kept, "
-                + $"peak of a silo {PeakMemory.Bytes(own: false) / 1e6:F0} MB");
+            Figures.Add($"minute {minute}", "Cluster",
+                ("keys seen", "", [status.Events * Clicks.NewKeys]),
+                ("keys kept", "", [status.Stages[1].Entries]),
+                ("memory", "MB", [PeakMemory.Bytes(own: false) / 1e6]));
         }
     }
 }

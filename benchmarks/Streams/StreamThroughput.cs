@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Streams;
 using Counts = System.Collections.Generic.Dictionary<long, long>;
 
@@ -23,10 +24,14 @@ internal static class StreamThroughput
         using var actors = ActorSystem.Create("benchmark", "akka.loglevel = WARNING");
         (string Name, long Events, Func<Task<Counts>> Count, List<double> Rates)[] contenders =
         [
-            ("CountByKey", events, () => CountAsync(streams, Clicks.Counted(streams, events, keys), IsRead, cancellationToken), []),
-            ("Process", events, () => CountAsync(streams, Clicks.Processed(streams, events, keys), IsRead, cancellationToken), []),
+            ("Cluster", events, () => CountAsync(streams, Clicks.Counted(streams, events, keys), IsRead, cancellationToken), []),
             (
-                "Process by time",
+                "Cluster, Process",
+                events,
+                () => CountAsync(streams, Clicks.Processed(streams, events, keys), IsRead, cancellationToken),
+                []),
+            (
+                "Cluster, ordered",
                 ordered,
                 () => CountAsync(streams, Clicks.ProcessedInOrder(streams, ordered, keys), IsDue, cancellationToken),
                 []),
@@ -53,14 +58,8 @@ internal static class StreamThroughput
             }
         }
 
-        Console.WriteLine($"{keys:N0} keys, millions of events in a second of processor time, {runs} alternating runs");
         foreach (var (name, _, _, rates) in contenders)
-        {
-            var (median, akka) = (Statistics.Median(rates.Skip(1)), Statistics.Median(contenders[^2].Rates.Skip(1)));
-            Console.WriteLine(
-                $"  {name,-16}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); "
-                + $"{median / akka:F1} times Akka.Streams");
-        }
+            Figures.Add($"{keys:N0} keys", name, ("rate", "million/s", rates.Skip(1)));
     }
 
     private static async Task<Counts> CountAsync(

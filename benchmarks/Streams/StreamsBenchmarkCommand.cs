@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Results;
 using Cluster.Streams;
 using Cluster.TestKit.Silos;
 
@@ -69,10 +70,9 @@ internal static class StreamsBenchmarkCommand
             foreach (var count in arguments.GetValue(only) is null or "recovery" ? arguments.GetValue(keys)! : [])
             {
                 var (streams, times) = (cluster.Streams, arguments.GetValue(runs));
-                Console.Write("CountByKey, ");
-                await MeasureRecoveryAsync(silos, Clicks.Counted(streams, long.MaxValue, count), count, times, cancellationToken);
-                Console.Write("Process, ");
-                await MeasureRecoveryAsync(silos, Clicks.Processed(streams, long.MaxValue, count), count, times, cancellationToken);
+                var (counted, processed) = (Clicks.Counted(streams, long.MaxValue, count), Clicks.Processed(streams, long.MaxValue, count));
+                await MeasureRecoveryAsync("CountByKey", silos, counted, count, times, cancellationToken);
+                await MeasureRecoveryAsync("Process", silos, processed, count, times, cancellationToken);
             }
         });
         return command;
@@ -94,14 +94,13 @@ internal static class StreamsBenchmarkCommand
         }
 
         var sorted = times.Skip(Samples).Order().ToList();
-        Console.WriteLine(
-            $"From a push to a view of {Clicks.ComparedKeys} rows, {sorted.Count:N0} events: "
-            + $"p50 {Statistics.Median(sorted):F1} ms, p99 {sorted[sorted.Count * 99 / 100]:F1} ms");
+        Figures.Add("a pushed event", "Cluster",
+            ("p50", "ms", [Statistics.Median(sorted)]), ("p99", "ms", [sorted[sorted.Count * 99 / 100]]));
     }
 
     /// <summary>Kills one of two silos under full load, and waits for the first epoch that the other commits alone.</summary>
     private static async Task MeasureRecoveryAsync(
-        SiloProcesses silos, StreamOutputs outputs, int keys, int runs, CancellationToken cancellationToken)
+        string name, SiloProcesses silos, StreamOutputs outputs, int keys, int runs, CancellationToken cancellationToken)
     {
         var (epochs, pauses, memory) = (new List<double>(), new List<double>(), new List<double>());
         for (var run = 0; run < runs; run++)
@@ -120,8 +119,6 @@ internal static class StreamsBenchmarkCommand
             pauses.Add(Stopwatch.GetElapsedTime(killed).TotalSeconds);
         }
 
-        Console.WriteLine(
-            $"{keys:N0} keys, {runs} runs: epoch time {Statistics.Median(epochs):F3} s, peak of a silo {Statistics.Median(memory):F0} MB, "
-            + $"next epoch {Statistics.Median(pauses):F1} s after a kill ({pauses.Min():F1} to {pauses.Max():F1})");
+        Figures.Add($"{name}, {keys:N0} keys", "Cluster", ("epoch", "s", epochs), ("memory", "MB", memory), ("after a kill", "s", pauses));
     }
 }

@@ -1,10 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Cluster.Benchmarks.Servers;
 using Cluster.Benchmarks.Transactions.Peers;
 using Cluster.TestKit.Silos;
 using Npgsql;
-using Spectre.Console;
 
 namespace Cluster.Benchmarks.Transactions;
 
@@ -18,7 +16,6 @@ internal static class TransactionsCommand
     private const int HotAccounts = 100;
     private static readonly string[] AllPeers = ["memory", "redis", "postgres", "twophase"];
     private static readonly string[] AllWorkloads = ["uniform", "skewed", "alone", "alone-skewed"];
-    private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static Command Create()
     {
@@ -57,10 +54,9 @@ internal static class TransactionsCommand
             AllowMultipleArgumentsPerToken = true,
         };
         only.AcceptOnlyFromAmong(AllWorkloads);
-        var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
         var command = new Command("transactions", "Transfers beside Orleans.Transactions and PostgreSQL.")
         {
-            runs, seconds, warmUp, callers, peers, kinds, variants, apart, only, json,
+            runs, seconds, warmUp, callers, peers, kinds, variants, apart, only,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             new TransferComparison(
@@ -73,13 +69,12 @@ internal static class TransactionsCommand
             arguments.GetRequiredValue(kinds).Split(','),
             arguments.GetValue(variants),
             arguments.GetRequiredValue(only),
-            arguments.GetValue(json)?.FullName,
             cancellationToken));
         return command;
     }
 
     private static async Task RunAsync(
-        TransferComparison comparison, int callers, string[] peers, string[] kinds, bool variants, string[] only, string? json,
+        TransferComparison comparison, int callers, string[] peers, string[] kinds, bool variants, string[] only,
         CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
@@ -89,10 +84,10 @@ internal static class TransactionsCommand
             var contenders = new List<TransferContender>();
             var cluster = await StartAsync(owned, new Dictionary<string, string>(), cancellationToken);
             if (kinds.Contains("calls"))
-                contenders.Add(ClusterTransfers.Create("Cluster, on the disks of a majority", cluster));
+                contenders.Add(ClusterTransfers.Create("Cluster", cluster));
 
             if (kinds.Contains("declared"))
-                contenders.Add(ClusterTransfers.CreateDeclared("Cluster, the same declared", cluster, opens: !kinds.Contains("calls")));
+                contenders.Add(ClusterTransfers.CreateDeclared("Cluster, declared", cluster, opens: !kinds.Contains("calls")));
 
             if (kinds.Contains("attributes"))
             {
@@ -120,16 +115,16 @@ internal static class TransactionsCommand
 
             foreach (var contender in contenders)
             {
-                AnsiConsole.MarkupLineInterpolated($"opening {Accounts:N0} accounts: {contender.Name}");
+                Console.WriteLine($"opening {Accounts:N0} accounts: {contender.Name}");
                 await contender.Open(Accounts);
             }
 
             foreach (var (key, workload) in new (string, TransferWorkload)[]
             {
                 ("uniform", new($"{callers} callers, {Accounts:N0} accounts", callers, Accounts, 0)),
-                ("skewed", new($"{callers} callers, {HotAccounts} accounts, Zipf 0.9", callers, HotAccounts, 0.9)),
+                ("skewed", new($"{callers} callers, {HotAccounts} accounts", callers, HotAccounts, 0.9)),
                 ("alone", new($"1 caller, {Accounts:N0} accounts", 1, Accounts, 0)),
-                ("alone-skewed", new($"1 caller, {HotAccounts} accounts, Zipf 0.9", 1, HotAccounts, 0.9)),
+                ("alone-skewed", new($"1 caller, {HotAccounts} accounts", 1, HotAccounts, 0.9)),
             })
             {
                 if (only.Contains(key))
@@ -143,9 +138,6 @@ internal static class TransactionsCommand
 
             folder.Delete(recursive: true);
         }
-
-        if (json is not null)
-            await File.WriteAllTextAsync(json, JsonSerializer.Serialize(comparison.Figures, Indented), cancellationToken);
     }
 
     private static async Task<ClusterClient> StartAsync(
@@ -162,7 +154,7 @@ internal static class TransactionsCommand
         switch (peer)
         {
             case "memory":
-                return await StartOrleansAsync("Orleans.Transactions, in memory", peer, "-", owned, cancellationToken);
+                return await StartOrleansAsync("Orleans in memory", peer, "-", owned, cancellationToken);
             case "redis" when ServerProcess.Find("redis-server") is { } program:
                 var port = FreePorts.Take(1)[0];
                 var redis = ServerProcess.Start(
@@ -173,8 +165,7 @@ internal static class TransactionsCommand
                     ]);
                 owned.Push(redis);
                 await redis.ListensAsync(port, cancellationToken);
-                return await StartOrleansAsync(
-                    "Orleans.Transactions, Redis in memory", peer, $"127.0.0.1:{port}", owned, cancellationToken);
+                return await StartOrleansAsync("Orleans on Redis", peer, $"127.0.0.1:{port}", owned, cancellationToken);
             case "redis":
                 Console.WriteLine("redis-server is not installed here: it is left out.");
                 return null;
@@ -183,14 +174,14 @@ internal static class TransactionsCommand
                 owned.Push(server);
                 var database = await server.StartAsync(cancellationToken);
                 await CreateTablesAsync(database, cancellationToken);
-                return await StartOrleansAsync("Orleans.Transactions, PostgreSQL", peer, database, owned, cancellationToken);
+                return await StartOrleansAsync("Orleans on PostgreSQL", peer, database, owned, cancellationToken);
             case "twophase" when PostgresServers.AreThere():
                 var servers = new PostgresServers(folder, peer);
                 owned.Push(servers);
                 var transfers = new PostgresTransfers(
                     await servers.StartAsync(cancellationToken), await servers.StartAsync(cancellationToken));
                 owned.Push(transfers);
-                return transfers.Contender("PREPARE TRANSACTION, 2 PostgreSQL servers");
+                return transfers.Contender("PREPARE TRANSACTION");
             case "postgres" or "twophase":
                 return null;
             default:

@@ -5,11 +5,11 @@ using Cluster.Data;
 namespace Cluster.Benchmarks.WordCount;
 
 /// <summary>Runs a job through the public API, timed from the call to the result, including the output file.</summary>
-internal sealed class ClusterContender(ClusterClient cluster, string input, int silos, long splitBytes) : IContender
+internal sealed class ClusterContender(ClusterClient cluster, string input, long splitBytes) : IContender
 {
     private JobStatus? _last;
 
-    public string Name => $"Cluster, {silos} silo processes";
+    public string Name => "Cluster";
 
     public bool IsOnSilos => true;
 

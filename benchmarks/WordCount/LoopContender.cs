@@ -8,7 +8,7 @@ internal sealed class LoopContender(string input) : IContender
 {
     private static readonly char[] Spaces = [' ', '\t', '\v', '\f', '\r', '\n'];
 
-    public string Name => "C# loop (StreamReader, Split, Dictionary)";
+    public string Name => "C# loop";
 
     public Task<string> RunAsync(CancellationToken cancellationToken)
     {

@@ -13,12 +13,11 @@ internal static class WordCountCommand
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var silos = new Option<int>("--silos") { Description = "Silo processes.", DefaultValueFactory = _ => 2 };
         var splitBytes = new Option<long>("--split") { Description = "Bytes of a map split.", DefaultValueFactory = _ => 64 << 20 };
-        var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
         var different = new Option<bool>("--different") { Description = "Words that are nearly all different, in place of texts." };
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without its peers." };
         var command = new Command("wordcount", "Word count of one large file over silo processes, beside a C# loop and DuckDB.")
         {
-            megabytes, runs, silos, splitBytes, json, different, alone,
+            megabytes, runs, silos, splitBytes, different, alone,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(megabytes) * 1_000_000L,
@@ -27,13 +26,12 @@ internal static class WordCountCommand
             arguments.GetValue(splitBytes),
             arguments.GetValue(different),
             arguments.GetValue(alone),
-            arguments.GetValue(json)?.FullName,
             cancellationToken));
         return command;
     }
 
     private static async Task RunAsync(
-        long bytes, int runs, int siloCount, long splitBytes, bool different, bool alone, string? json, CancellationToken cancellationToken)
+        long bytes, int runs, int siloCount, long splitBytes, bool different, bool alone, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
@@ -49,7 +47,7 @@ internal static class WordCountCommand
             var settings = new Dictionary<string, string> { ["Cluster__Data__Workers"] = workers.ToString() };
             await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken, settings);
             var cluster = await silos.ConnectAsync(cancellationToken);
-            var own = new ClusterContender(cluster, input, siloCount, splitBytes);
+            var own = new ClusterContender(cluster, input, splitBytes);
             List<IContender> contenders = [own];
             if (!alone)
             {
@@ -58,19 +56,9 @@ internal static class WordCountCommand
                 contenders.Add(new DuckDbContender(input));
             }
 
-            var size = new FileInfo(input).Length;
-            var measurements = await Comparison.RunAsync(
-                contenders,
-                runs,
-                (name, run, seconds) =>
-                    Console.WriteLine($"{(run == 0 ? "warm-up" : $"run {run}")}: {name} {seconds:F3} s, {size / 1e6 / seconds:F0} MB/s"),
-                cancellationToken);
-            var title = $"Word count of {size / 1e6:F0} MB{(different ? " of different words" : "")}, {Environment.ProcessorCount} cores, "
-                + $"{runs} alternating runs";
-            Report.Print(title, measurements, size);
+            var title = $"{new FileInfo(input).Length / 1e6:F0} MB of {(different ? "different words" : "text")}";
+            await Comparison.RunAsync(title, contenders, runs, cancellationToken);
             Console.WriteLine($"The last run of Cluster, in seconds after its acceptance: {own.Course()}");
-            if (json is not null)
-                await Report.WriteAsync(json, title, measurements, size, cancellationToken);
         }
         finally
         {
