@@ -140,6 +140,7 @@ internal static class QueryRun
             tables.UseCopies(database);
 
         ResultColumns.Check(database, text, parameters, request.Types);
+        text = AsOfJoins.Guard(database, text, tables.Warn);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));
         if (request.StoreAs.Count > 0)

@@ -50,6 +50,7 @@ internal static class ScriptRun
         else
             Statement.Check(database, query);
 
+        query = AsOfJoins.Guard(database, query);
         var columns = step.Kind == ScriptStepKind.Rows ? ResultColumns.Of(database, query, []) : [];
 
         // Streams store these files and read old ones together with new ones, so the choice of a format must not change.

@@ -163,7 +163,7 @@ internal sealed partial class TableUses
         star.Parent?.Parent is JsonArray { Count: 1, Parent: { } modifier } && Text(modifier, "type") == "ORDER_MODIFIER"
         && ExceptionLists.All(list => star[list] is JsonArray { Count: 0 });
 
-    private static JsonNode Parse(DuckDBConnection database, string text)
+    public static JsonNode Parse(DuckDBConnection database, string text)
     {
         using var command = database.CreateCommand();
         command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
@@ -178,7 +178,7 @@ internal sealed partial class TableUses
     private static JsonNode Read(string tree) =>
         JsonNode.Parse(tree, documentOptions: new JsonDocumentOptions { MaxDepth = QueryTree.MaxDepth })!;
 
-    private static IEnumerable<JsonObject> Nodes(JsonNode? root, string except = "")
+    public static IEnumerable<JsonObject> Nodes(JsonNode? root, string except = "")
     {
         var open = new Stack<JsonNode?>([root]);
         while (open.TryPop(out var node))
