@@ -9,6 +9,7 @@ namespace Cluster.Query;
 internal static partial class FailureText
 {
     private const long Mebibyte = 1 << 20;
+    private const string ValuesList = "Binder Error: Values list \"";
 
     public static string Of(string message, WorkerRequest request)
     {
@@ -41,6 +42,10 @@ internal static partial class FailureText
 
         if (message.Contains($"\"{PinnedTable.Position}\" must appear in the GROUP BY", StringComparison.Ordinal))
             return "An aggregate function cannot give a row its new value. Put it into a subquery, as in SET a = (SELECT max(a) FROM t).";
+
+        // DuckDB calls any view, macro or subquery a values list, and many files are read through one.
+        if (message.StartsWith(ValuesList, StringComparison.Ordinal))
+            return $"Binder Error: Table \"{message[ValuesList.Length..]}";
 
         if (message.StartsWith("Out of Memory Error", StringComparison.Ordinal))
         {

@@ -30,6 +30,7 @@ public sealed class QueryWorkersTests : IDisposable
     [LongTheory]
     [InlineData("SELECT *\nFORM x", "syntax error at or near \"x\"", "LINE 2: FORM x\n             ^")]
     [InlineData("SELECT cty FROM (SELECT 1 AS city)", "\"cty\" not found", "LINE 1: SELECT cty FROM")]
+    [InlineData("SELECT t.cty FROM 'bad.csv' t", "Table \"t\" does not have a column named \"cty\"", "LINE 1: SELECT t.cty FROM")]
     [InlineData("SELECT * FROM 'absent.csv'", "No files found that match the pattern \"absent.csv\"", "")]
     [InlineData("SELECT * FROM 'bad.csv'", "bad.csv, line 30002:", "'x' does not fit")]
     [InlineData("SELECT * FROM 'bad.jsonl'", "bad.jsonl, line 4: unexpected character", "")]

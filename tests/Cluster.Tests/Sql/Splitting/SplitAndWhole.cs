@@ -52,7 +52,8 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         // DuckDB's suggestions and position markers depend on the query text.
         string Comparable(string message) => query.Text == text
             ? message
-            : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0].Split("\nDid you mean")[0].TrimEnd();
+            : message.Replace(Prefix, "", StringComparison.Ordinal)
+                .Split(["\n\nLINE ", "\nDid you mean", "\nCandidate bindings: :"], StringSplitOptions.None)[0].TrimEnd();
     }
 
     private async Task<SqlTable> AskAsync(SqlQuery query) =>
