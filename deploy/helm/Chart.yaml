@@ -1,5 +1,5 @@
 apiVersion: v2
 name: cluster
 description: Silos and the dashboard of Cluster, with optional Redis, PostgreSQL and an S3 server
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
