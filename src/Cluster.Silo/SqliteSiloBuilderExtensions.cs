@@ -1,14 +1,12 @@
 using Cluster;
 using Cluster.Silo;
 using Cluster.Silo.Membership;
-using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Storage;
 using Cluster.Storage;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace Orleans.Hosting;
@@ -56,8 +54,7 @@ public static class SqliteSiloBuilderExtensions
             return;
 
         builder.Services.AddSingleton(provider => new LocalIdentity(
-            provider.GetRequiredService<IHostEnvironment>().ApplicationName,
-            RegisterFolder.Of("", provider.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, builder.Configuration)));
+            provider.GetRequiredService<IHostEnvironment>().ApplicationName, provider.GetRequiredService<SiloFolders>().RegistersOf("")));
         builder.Services.AddDefaults<EndpointOptions, LocalIdentity>((endpoints, identity) => identity.Complete(endpoints));
     }
 }

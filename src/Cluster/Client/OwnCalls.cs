@@ -11,8 +11,8 @@ internal sealed class OwnCalls(TimeSpan callTimeout, TimeSpan responseTimeout) :
 {
     private static readonly ConcurrentDictionary<Type, bool> Known = new();
 
-    public static bool Includes(IInvokable request) => Known.GetOrAdd(
-        request.GetType(), static (_, call) => call.GetInterfaceType()?.Assembly.GetName().Name is "Cluster" or "Cluster.Silo", request);
+    public static bool Includes(IInvokable request) =>
+        Known.GetOrAdd(request.GetType(), static (_, call) => OwnAssemblies.Includes(call.GetInterfaceType()?.Assembly), request);
 
     /// <summary>Observes the exception of a call that is no longer awaited.</summary>
     public static void Forget(Task call) => _ = call.ContinueWith(

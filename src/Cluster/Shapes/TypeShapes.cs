@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using Cluster.Client;
 using Cluster.Data.Pipelines;
 using Orleans.Serialization.Serializers;
 
@@ -17,7 +18,7 @@ internal static class TypeShapes
     public static KnownShape Of(Type type, ICodecProvider codecs) => Known.GetOrAdd(type, Create, codecs);
 
     /// <summary>Whether a type belongs neither to .NET nor to Cluster.</summary>
-    public static bool IsUsers(Type type) => !PlanWriter.IsPlatform(type.Assembly) && type.Assembly.GetName().Name != "Cluster.Silo";
+    public static bool IsUsers(Type type) => !PlanWriter.IsPlatform(type.Assembly) && !OwnAssemblies.Includes(type.Assembly);
 
     /// <summary>Whether only a value shows which members it has.</summary>
     public static bool IsOpen(Type type) => type.IsInterface || type.IsAbstract || type == typeof(object);

@@ -70,7 +70,7 @@ public sealed partial class AspireSolutionTests
         await File.WriteAllTextAsync(_folder.File("Api/Program.cs"), DeployedApi, Cancelled);
         if (hasOwnSilo)
         {
-            await _packages.PackAsync("Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Query", "Cluster.Stores.S3");
+            await _packages.PackAsync([.. PackedLibraries.Silo, "Cluster.Query", "Cluster.Stores.S3"]);
             await _packages.WriteAsync(
                 "Silo", Silo.Replace("AddCluster()", "AddCluster().AddS3Stores()"),
                 ["Cluster.Silo", "Cluster.Silo.Sql", "Cluster.Stores.S3"], references: ["Grains"]);

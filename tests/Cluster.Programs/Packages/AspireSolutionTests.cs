@@ -113,7 +113,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
         Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
         await using var redis = await RedisServer.TryStartAsync();
         Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await _packages.PackAsync("Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Query");
+        await _packages.PackAsync([.. PackedLibraries.Silo, "Cluster.Query"]);
         await _packages.WriteAsync("Silo", Silo, ["Cluster.Silo", "Cluster.Silo.Sql"], references: ["Grains"]);
         await WriteAppHostAsync(
             """

@@ -113,8 +113,8 @@ public sealed class OrdersSampleTests(ITestOutputHelper output) : IDisposable
     {
         var packages = new PackedLibraries(_folder.Path);
         await packages.PackAsync(
-            "Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Transactions.Postgres",
-            "Cluster.EntityFrameworkCore");
+            ["Cluster", .. PackedLibraries.Silo, "Cluster.Transactions.Postgres",
+            "Cluster.EntityFrameworkCore"]);
         await packages.WriteAsync("Orders", "", ["Cluster.Silo", "Cluster.EntityFrameworkCore"], "Microsoft.NET.Sdk.Web");
         foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "samples", "Orders"), "*.cs"))
             File.Copy(file, _folder.File($"Orders/{Path.GetFileName(file)}"), overwrite: true);

@@ -12,6 +12,13 @@ internal sealed class PackedLibraries(string folder)
     // Unique, so that NuGet never uses a cached package from an earlier run.
     public string Version { get; } = $"0.1.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
+    /// <summary>The package <c>Cluster.Silo</c> and those that it depends on, except the client.</summary>
+    public static string[] Silo { get; } =
+    [
+        "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo.Core", "Cluster.Silo.Coordination", "Cluster.Silo.Data",
+        "Cluster.Silo",
+    ];
+
     public async Task PackAsync(params string[] projects)
     {
         foreach (var project in projects)

@@ -70,7 +70,7 @@ public sealed partial class PackedTestingTests
         using var folder = new TemporaryFolder();
         var packages = new PackedLibraries(folder.Path);
         await packages.PackAsync(
-            "Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Query", "Cluster.Testing");
+            ["Cluster", .. PackedLibraries.Silo, "Cluster.Query", "Cluster.Testing"]);
         var examples = CSharp().Matches(File.ReadAllText(Path.Combine(ClusterCommand.Repository, "docs", "hosting", "your-tests.md")))
             .Select(example => example.Groups[1].Value).ToList();
         var tests = Tests

@@ -37,7 +37,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         Assert.Equal(3, programs.Count); // AspireSolutionTests runs the second.
         var (ofClient, ofSilo) = (programs[0].Groups[1].Value, programs[2].Groups[1].Value);
         Assert.Contains(Storage, ofSilo);
-        await _libraries.PackAsync("Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo");
+        await _libraries.PackAsync(["Cluster", .. PackedLibraries.Silo]);
         var client = await _libraries.BuildAsync("Client", "Cluster.Client", ofClient);
         var alone = await _libraries.BuildAsync("Alone", "Cluster.Silo", ofSilo);
         var member = await _libraries.BuildAsync("Member", "Cluster.Silo", ofSilo.Replace(Storage, "", StringComparison.Ordinal));

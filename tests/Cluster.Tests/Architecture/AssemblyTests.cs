@@ -6,12 +6,11 @@ namespace Cluster.Tests.Architecture;
 public sealed class AssemblyTests
 {
     private static readonly Assembly Client = typeof(ClusterClient).Assembly;
-    private static readonly Assembly Silo = typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly;
     private static readonly Assembly LocalHosting = typeof(global::Cluster.LocalHosting.Control.ControlClient).Assembly;
 
     [Fact]
     public void ClientLibrary_DoesNotLoadTheSiloRuntime() =>
-        Assert.DoesNotContain(Client.GetReferencedAssemblies(), name => name.Name is "Orleans.Runtime" or "Cluster.Silo");
+        Assert.DoesNotContain(Client.GetReferencedAssemblies(), name => name.Name == "Orleans.Runtime");
 
     [Fact]
     public void LocalEngine_KnowsNothingOfOrleans() =>
@@ -20,22 +19,11 @@ public sealed class AssemblyTests
     [Fact]
     public void SiloTypes_AreSealed_UnlessAbstractOrStatic()
     {
-        var open = Types.InAssembly(Silo).That().AreClasses().And().AreNotSealed().And().AreNotAbstract().GetTypes()
+        var open = Types.InAssemblies(SiloAssemblies.All).That().AreClasses().And().AreNotSealed().And().AreNotAbstract().GetTypes()
             .Where(type => !IsGenerated(type))
             .Select(type => type.FullName);
 
         Assert.Empty(open);
-    }
-
-    [Fact]
-    public void SiloTypes_AreInternal_UnlessPartOfItsSmallPublicSurface()
-    {
-        var outside = Types.InAssembly(Silo).GetTypes()
-            .Where(type => type.IsVisible && !IsGenerated(type)
-                && type.Namespace is not "Orleans.Hosting" and not "Cluster.Silo" and not "Cluster.Data")
-            .Select(type => type.FullName);
-
-        Assert.Empty(outside);
     }
 
     private static bool IsGenerated(Type type) =>

@@ -7,8 +7,8 @@ public sealed partial class BackgroundWorkTests
     [Fact]
     public void Guide_ListsExactlyTheClassesWithALoopOrATimer()
     {
-        var silo = Path.Combine(Repository.Root, "src", "Cluster.Silo");
         var found =
+            from silo in Directory.EnumerateDirectories(Path.Combine(Repository.Root, "src"), "Cluster.Silo*")
             from file in Directory.EnumerateFiles(silo, "*.cs", SearchOption.AllDirectories)
             where Path.GetRelativePath(silo, file).Split(Path.DirectorySeparatorChar)[0] is not ("bin" or "obj" or "Background")
             where Loop().IsMatch(File.ReadAllText(file))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Client;
 using Mono.Cecil;
 
 namespace Cluster.Tests.Architecture;
@@ -7,7 +8,7 @@ namespace Cluster.Tests.Architecture;
 public sealed class CultureTests
 {
     private static readonly string[] Libraries =
-        ["Cluster", "Cluster.Silo", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.PgWire"];
+        ["Cluster", .. OwnAssemblies.OfSilo, "Cluster.Formats", "Cluster.Learning.Training", "Cluster.PgWire"];
 
     private static readonly string[] Orderings =
         ["Order", "OrderDescending", "OrderBy", "OrderByDescending", "ThenBy", "ThenByDescending", "MinBy", "MaxBy", "Sort"];

@@ -29,8 +29,7 @@ public sealed class ProtocolCoreTests
     [InlineData("Cluster.Transactions.Protocol")]
     public void ProtocolCore_UsesNoOrleansType(string core)
     {
-        var types = Types.InAssemblies([typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, typeof(ClusterClient).Assembly])
-            .That().ResideInNamespaceMatching($"^{Regex.Escape(core)}$");
+        var types = Types.InAssemblies(SiloAssemblies.WithClient).That().ResideInNamespaceMatching($"^{Regex.Escape(core)}$");
 
         Assert.NotEmpty(types.GetTypes());
 

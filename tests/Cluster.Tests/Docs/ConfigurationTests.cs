@@ -24,8 +24,8 @@ public sealed partial class ConfigurationTests
 
     /// <summary>The options classes in the referenced assemblies, found by their constant <c>SectionName</c>.</summary>
     private static readonly Dictionary<Type, string> Sections =
-        new[] { typeof(ClusterClient), typeof(ClusterSiloOptions), typeof(PostgresRecoveryOptions), typeof(OrleansTransactionsOptions) }
-            .SelectMany(type => type.Assembly.GetTypes())
+        SiloAssemblies.WithClient.Append(typeof(PostgresRecoveryOptions).Assembly).Append(typeof(OrleansTransactionsOptions).Assembly)
+            .SelectMany(assembly => assembly.GetTypes())
             .Select(type => type.GetField("SectionName"))
             .OfType<FieldInfo>()
             .ToDictionary(constant => constant.DeclaringType!, constant => (string)constant.GetRawConstantValue()!);

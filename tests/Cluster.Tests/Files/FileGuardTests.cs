@@ -3,6 +3,7 @@ using Cluster.Learning;
 using Cluster.Silo;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
+using Cluster.Silo.Storage;
 using Cluster.Sql;
 using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
@@ -179,7 +180,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
             ["Orleans:GrainStorage:Default:ProviderType"] = "Sqlite",
             ["Orleans:GrainStorage:Default:ConnectionString"] = $"Data Source={folder.File("grains.db")}",
         });
-        using var services = new ServiceCollection().AddOptions().BuildServiceProvider();
+        using var services = new ServiceCollection().AddOptions().AddSingleton(new SiloFolders(null, settings)).BuildServiceProvider();
         var guard = new FileGuard(new ClusterFilesOptions(), ProtectedPaths.Of(services, settings));
 
         Assert.Equal(isClosed, Record.Exception(() => guard.CheckRead(folder.File(name))) is InputException);

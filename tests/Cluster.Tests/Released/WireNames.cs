@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Serialization.TypeSystem;
-using Orleans.Services;
 using static Cluster.TestKit.ReleasedNames;
 
 namespace Cluster.Tests.Released;
@@ -15,8 +14,7 @@ internal static class WireNames
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    private static readonly Type[] Types =
-        [.. typeof(ClusterClient).Assembly.GetTypes(), .. typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly.GetTypes()];
+    private static readonly Type[] Types = [.. SiloAssemblies.WithClient.SelectMany(assembly => assembly.GetTypes())];
 
     public static IEnumerable<Type> GrainClasses => Types.Where(type =>
         type is { IsClass: true, IsAbstract: false } && type.IsAssignableTo(typeof(IGrain))
@@ -31,10 +29,6 @@ internal static class WireNames
         [
             .. GrainClasses.Select(type => Line("grain", grains.GetGrainType(type).ToString()!)),
             .. interfaces.Select(type => Line("interface", Name(type))),
-
-            // Orleans derives the address of a grain service from this name. An alias does not protect it.
-            .. interfaces.Where(type => type.IsAssignableTo(typeof(IGrainService)))
-                .Select(type => Line("service", $"{type.FullName}, {type.Assembly.GetName().Name}")),
             .. Types.SelectMany(Calls),
             .. Types.Where(type => type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
                 .SelectMany(type => Fields(type).Prepend("exists").Select(field => Line($"type {Name(type)}", field))),

@@ -6,12 +6,14 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>Silos of 0.1.0 store the same rows under four class names, and may run beside new silos.</summary>
+/// <summary>A grain storage provider that writes JSON has recorded the names that our classes and assemblies had then.</summary>
 public sealed class StoredDocumentTests : IDisposable
 {
     private const string Content = """{"Epoch":7,"At":"2026-01-02T03:04:05+01:00","Name":"grüße \"a\""}""";
 
     private readonly IHost _host = new HostBuilder().UseOrleans(silo => silo.UseLocalhostClustering()).Build();
+
+    private JsonGrainStorageSerializer Json => new(_host.Services.GetRequiredService<OrleansJsonSerializer>());
 
     [Theory]
     [InlineData("Cluster.Silo.Locks.StoredRecord")]
@@ -22,33 +24,20 @@ public sealed class StoredDocumentTests : IDisposable
     {
         var stored = $$"""{"$id":"1","$type":"{{name}}, Cluster.Silo","Json":{{System.Text.Json.JsonSerializer.Serialize(Content)}}}""";
 
-        Assert.Equal(Content, Format("json").Deserialize<StoredDocument>(new BinaryData(stored))!.Json);
+        Assert.Equal(Content, Json.Deserialize<StoredDocument>(new BinaryData(stored))!.Json);
     }
 
-    [Theory]
-    [InlineData("json", Content)]
-    [InlineData("json", null)]
-    [InlineData("binary", Content)]
-    [InlineData("binary", null)]
-    public void Rows_AreReadByAReleasedClass_AndTheOtherWayRound(string format, string? content)
+    [Fact]
+    public void Deserialize_JsonThatNamesTheAssemblyOfTheWholeSilo_GivesItsBytes()
     {
-        var serializer = Format(format);
-
-        Assert.Equal(content, serializer.Deserialize<ReleasedRow>(serializer.Serialize(new StoredDocument { Json = content }))!.Json);
-        Assert.Equal(content, serializer.Deserialize<StoredDocument>(serializer.Serialize(new ReleasedRow { Json = content }))!.Json);
+        Assert.Equal([1, 2, 3], Read<Silo.Streams.Hosting.StoredContent>("Cluster.Silo.Streams.Hosting.StoredContent", "Content").Content);
+        Assert.Equal([1, 2, 3], Read<Silo.Data.Uploads.StoredPiece>("Cluster.Silo.Data.Uploads.StoredPiece", "Content").Content);
+        Assert.Equal([1, 2, 3], Read<global::Cluster.Learning.Serving.StoredPiece>("Cluster.Learning.Serving.StoredPiece", "Bytes").Bytes);
     }
 
     public void Dispose() => _host.Dispose();
 
-    private IGrainStorageSerializer Format(string format) => format == "json"
-        ? new JsonGrainStorageSerializer(_host.Services.GetRequiredService<OrleansJsonSerializer>())
-        : new OrleansGrainStorageSerializer(_host.Services.GetRequiredService<Serializer>());
-
-    /// <summary>The shape of all four classes.</summary>
-    [GenerateSerializer, Alias("Cluster.Tests.ReleasedRow")]
-    internal sealed class ReleasedRow
-    {
-        [Id(0)]
-        public string? Json { get; set; }
-    }
+    private T Read<T>(string name, string member) => Json.Deserialize<T>(new BinaryData($$$"""
+        {"$id":"1","$type":"{{{name}}}, Cluster.Silo","{{{member}}}":{"$type":"System.Byte[], System.Private.CoreLib","$value":"AQID"}}
+        """))!;
 }

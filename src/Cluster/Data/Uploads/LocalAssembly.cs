@@ -3,6 +3,7 @@ using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Runtime.Loader;
 using System.Text.Json;
+using Cluster.Client;
 
 namespace Cluster.Data.Uploads;
 
@@ -10,7 +11,7 @@ namespace Cluster.Data.Uploads;
 internal sealed class LocalAssembly
 {
     private static readonly Lazy<HashSet<string>> ProgramPackages =
-        new(() => [.. Directory.EnumerateFiles(AppContext.BaseDirectory, "*.deps.json").SelectMany(PackagesOf), "Cluster.Silo"]);
+        new(() => [.. Directory.EnumerateFiles(AppContext.BaseDirectory, "*.deps.json").SelectMany(PackagesOf), .. OwnAssemblies.OfSilo]);
 
     private readonly string _path;
     private readonly string[] _references;

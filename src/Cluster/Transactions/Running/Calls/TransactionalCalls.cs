@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Client;
 using Orleans.CodeGeneration;
 using Orleans.Runtime;
 using Orleans.Serialization.Invocation;
@@ -21,6 +22,6 @@ internal static class TransactionalCalls
         if (OrleansTransactions.Includes(request))
             return true;
         var assembly = request.GetInterfaceType()?.Assembly.GetName().Name;
-        return assembly is not null and not "Cluster" and not "Cluster.Silo" && !assembly.StartsWith("Orleans.", StringComparison.Ordinal);
+        return assembly is not null && !OwnCalls.Includes(request) && !assembly.StartsWith("Orleans.", StringComparison.Ordinal);
     }
 }

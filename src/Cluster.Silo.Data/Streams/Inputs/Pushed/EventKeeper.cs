@@ -1,7 +1,5 @@
-using Cluster.Silo.Registers.Hosting;
-using Microsoft.Extensions.Configuration;
+using Cluster.Silo.Storage;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
@@ -27,12 +25,12 @@ internal sealed class EventKeeper : SiloLoop
     private string? _partner;
 
     public EventKeeper(
-        EventHosts hosts, ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration,
-        IFatalErrorHandler fatal, TimeProvider time, ILogger<EventKeeper> logger)
+        EventHosts hosts, ILocalSiloDetails silo, SiloFolders folders, IFatalErrorHandler fatal, TimeProvider time,
+        ILogger<EventKeeper> logger)
         : base(fatal)
     {
         (_hosts, _time, _logger) = (hosts, time, logger);
-        _folder = Path.Combine(RegisterFolder.Root(options.Value, configuration), "events", silo.Name);
+        _folder = folders.EventsOf(silo.Name);
         _intake = new Intake(hosts.Local);
     }
 

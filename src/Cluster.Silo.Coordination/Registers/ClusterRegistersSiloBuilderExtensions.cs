@@ -8,6 +8,7 @@ using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Watching;
+using Cluster.Silo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -34,9 +35,11 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSection<ClusterRegistersOptions>(builder.Configuration, ClusterRegistersOptions.SectionName);
         services.AddOptions<ClusterRegistersOptions>().PostConfigure<IOptions<ClusterOptions>>((registers, cluster) =>
         {
-            if (registers.Folder is null && RegisterFolder.ConfiguredDataFolder(builder.Configuration) is null)
+            if (registers.Folder is null && SiloFolders.ConfiguredDataFolder(builder.Configuration) is null)
                 registers.Folder = TestClusterFolders.Find(services, builder.Configuration, cluster.Value);
         });
+        services.AddSingleton(provider =>
+            new SiloFolders(provider.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.Folder, builder.Configuration));
         services.AddClusterRegisters(builder.Configuration);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();

@@ -104,7 +104,7 @@ internal sealed class ReplicaServices(
             convergent.IsVacant,
             storage.Map.Latest?.Identity?.ToString(),
             storage.Map.Latest?.Revision ?? 0,
-            configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
+            configurations.Latest is null ? storage.Neighbours() : null,
             [.. standings.Select(standing => standing.Outdated)],
             IsFull ? null : space.FindShardsToSweep(),
             [.. standings.Select(VotingEpoch)],

@@ -3,16 +3,13 @@ using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Opens the silo's log at startup, truncates it with snapshots, and closes it at the end of shutdown.</summary>
 internal sealed partial class ReplicaStorage(
-    ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, BackgroundClock clock,
-    ILogger<ReplicaStorage> logger)
+    ILocalSiloDetails silo, SiloFolders folders, BackgroundClock clock, ILogger<ReplicaStorage> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int SegmentsBeforeSnapshot = 3;
@@ -32,7 +29,7 @@ internal sealed partial class ReplicaStorage(
     public RegisterMapFile Map => _map ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
     /// <summary>The folder of the log.</summary>
-    public string Folder => RegisterFolder.Of(silo.Name, options.Value, configuration);
+    public string Folder => folders.RegistersOf(silo.Name);
 
     /// <summary>
     /// The actor ID for this silo's changes to counters, sets and maps; see <see cref="LogMark.Actor"/>. Until the log has been compared
@@ -45,9 +42,22 @@ internal sealed partial class ReplicaStorage(
 
     public void Dispose() => _stopping.Dispose();
 
+    /// <summary>The silos whose logs, in sibling folders of this silo's, contain records.</summary>
+    public string[] Neighbours() =>
+    [
+        .. Directory.EnumerateDirectories(Path.GetDirectoryName(Folder)!, "*", new EnumerationOptions())
+            .Where(other => other != Folder && HasRecords(other))
+            .Select(other => Path.GetFileName(other)),
+    ];
+
+    /// <summary>Checks only file names and sizes, because another process may be writing there.</summary>
+    private static bool HasRecords(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions())
+        .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null
+            || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));
+
     private Task OpenAsync(CancellationToken cancellationToken)
     {
-        StorageFormatFile.Open(RegisterFolder.Root(options.Value, configuration));
+        StorageFormatFile.Open(folders.Root);
         _map = new RegisterMapFile(Folder);
         var replicas = OpenLog();
         if (replicas.Start is not null)

@@ -1,9 +1,11 @@
 using Cluster.Silo;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
+using Cluster.Silo.Storage;
 using Cluster.Silo.Tables;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
 namespace Orleans.Hosting;
@@ -40,6 +42,7 @@ public static class ClusterFilesSiloBuilderExtensions
                 files => !files.Folders.Concat(files.WritableFolders).Any(string.IsNullOrWhiteSpace),
                 $"{ClusterFilesOptions.SectionName}:Folders or WritableFolders has an empty entry. Name a folder there, or remove it.")
             .ValidateOnStart();
+        builder.Services.TryAddSingleton(new SiloFolders(null, builder.Configuration));
         builder.Services.AddSingleton(services => new FileGuard(
             services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
         builder.Services.AddSingleton(services => new WriteRules(services.GetService<AccessRules>()));

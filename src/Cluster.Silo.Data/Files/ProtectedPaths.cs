@@ -1,8 +1,8 @@
 using Cluster.Formats;
 using Cluster.Security;
 using Cluster.Shared;
-using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Storage;
 using Cluster.Silo.Stores;
 using Cluster.Storage;
 using Microsoft.Data.Sqlite;
@@ -41,7 +41,7 @@ internal static class ProtectedPaths
             Path.Combine(Path.GetTempPath(), $"{QueryWorker.FolderPrefix}*"),
             services.GetRequiredService<IOptions<ClusterDataOptions>>().Value.WorkRoot(),
             FileCache.RootOf(services),
-            .. DataFolder(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, configuration),
+            .. DataFolder(services.GetRequiredService<SiloFolders>()),
             .. databases.SelectMany(file => new[] { file, $"{RealPath.Of(Path.GetFullPath(file))}-*" }),
             .. Certificates(configuration.GetSection(TlsSettings.SectionName)),
             .. SettingsFiles(configuration),
@@ -53,14 +53,14 @@ internal static class ProtectedPaths
     private static string[] Resolve(string path) =>
         [Path.Join(RealPath.Of(Path.GetDirectoryName(path) ?? path), Path.GetFileName(path)), RealPath.Of(path)];
 
-    private static IEnumerable<string> DataFolder(ClusterRegistersOptions registers, IConfiguration configuration)
+    private static IEnumerable<string> DataFolder(SiloFolders folders)
     {
-        var folder = Path.TrimEndingDirectorySeparator(RegisterFolder.Root(new ClusterRegistersOptions(), configuration));
+        var folder = Path.TrimEndingDirectorySeparator(folders.DataFolder);
         string[] names = Path.GetFileName(folder) == DefaultFolder.Name ? [""]
             : File.Exists(Path.Combine(folder, "lock")) ? [.. OfSilo, .. OfAppHost]
             : OfSilo;
         var paths = names.Select(name => Path.Combine(folder, name));
-        return registers.Folder is { } own ? paths.Append(own) : paths;
+        return folders.Chosen is { } own ? paths.Append(own) : paths;
     }
 
     private static IEnumerable<string> Databases(IConfiguration configuration) =>
