@@ -140,8 +140,8 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     }
 
     /// <summary>
-    /// Derives each ID from the message's content, so that it is stable when other items are skipped. Compatibility(0.2.0): Streams started
-    /// by older silos keep numbering each epoch's messages sequentially.
+    /// Derives each ID from the message's content, so that it is stable when other items are skipped. A stream that 0.2.0 created
+    /// keeps numbering each epoch's messages, because consumers have seen those IDs.
     /// </summary>
     private List<Outgoing> MessagesOf(long epoch, IReadOnlyList<T> items)
     {

@@ -53,15 +53,13 @@ internal sealed class MirrorCommand : CliCommand
 
     private async Task<StreamStatus> WaitForSnapshotAsync(CommandContext context, StreamJob stream, CancellationToken cancellationToken)
     {
-        for ((string? shown, long? copied) = (null, null); ; await Task.Delay(PollInterval, TimeProvider.System, cancellationToken))
+        for (string? shown = null; ; await Task.Delay(PollInterval, TimeProvider.System, cancellationToken))
         {
             var status = await stream.GetStatusAsync(cancellationToken);
             if (status.State != StreamState.Running || status is { HeldAt: not null, IsProblemOfCopies: false })
                 throw Incomplete(status.Problem ?? "The stream was stopped.");
 
-            // Compatibility(0.4.0): its silo lists no copies, and its tables have an epoch's rows only when the next epoch ends.
-            copied ??= status is { Progress: null, Stages.Count: > 0 } ? status.Epoch : null;
-            if (status.Epoch > copied || (copied is not null && status.Copies.Count > 0))
+            if (status is { Progress: null, Stages.Count: > 0 })
                 return Checked(status, [.. _options.CopiesOf(context.Arguments)]);
 
             var note = status.IsProblemOfCopies ? status.Progress : status.Problem ?? status.Progress;

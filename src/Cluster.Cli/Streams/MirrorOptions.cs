@@ -86,7 +86,6 @@ internal sealed class MirrorOptions
         var sources = TablesOf(arguments).Concat(schemas ?? (arguments.GetValue(_all) ? ["*"] : []))
             .Select(table => $"follow_postgres({Quote(database)}, {Quote(table)}{TypesOf(arguments, table)})");
 
-        // Compatibility(0.4.0): its silos refuse WITH.
         var clause = with is [] ? "" : $"WITH ({string.Join(", ", with)}) ";
         return (existing is null ? $"CREATE STREAM {stream} {clause}MIRROR " : $"ALTER STREAM {stream} ADD ") + string.Join(", ", sources);
     }

@@ -58,9 +58,8 @@ internal sealed class LockedFolder(string root) : IDisposable
 
     private static void DeleteIfLeft(string folder)
     {
-        // Compatibility(0.4.0): Releases up to 0.4.0 have the lock file inside, and give the folder its name after they have locked it.
-        var lockFile = File.Exists(folder + LockName) ? folder + LockName : Path.Combine(folder, LockName);
-        if (!File.Exists(lockFile) || folder.EndsWith(".new", StringComparison.Ordinal))
+        var lockFile = folder + LockName;
+        if (!File.Exists(lockFile))
             return;
 
         try

@@ -1,5 +1,4 @@
 using Cluster.Client;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Files;
 
@@ -15,14 +14,7 @@ internal sealed class FileCalls(IGrainFactory grains)
 
     private readonly Guid _key = Guid.NewGuid();
 
-    // Compatibility(0.2.0): An old silo cannot even forward these calls as a gateway.
-    public IFilesGrain Grain => HasOldSilo
-        ? throw new FileStoreException(FileStoreError.Refused, "Some silos run a version that has no stores. Upgrade them.")
-        : grains.GetGrain<IFilesGrain>(_key);
-
-    private bool HasOldSilo => (grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>()?.Current.Silos.Values.Any(
-        silo => silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(IFilesGrain.GrainName)))
-        == true;
+    public IFilesGrain Grain => grains.GetGrain<IFilesGrain>(_key);
 
     /// <summary>Makes a call with retries. The call must have no effect that readers can see.</summary>
     public async Task<T> CallAsync<T>(Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)

@@ -2,7 +2,6 @@ using Cluster.Learning;
 using Cluster.Learning.Protocol;
 using Cluster.Shared;
 using Cluster.Sql;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Graphs;
 
@@ -65,10 +64,6 @@ public sealed class ClusterGraphs
     internal async Task<T> RunAsync<T>(LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
         where T : LearningResult
     {
-        // Compatibility(0.2.0): An old silo cannot even pass the task on as a gateway.
-        var silos = (Grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>()?.Current.Silos.Values ?? [];
-        if (silos.Any(silo => Has(silo.Grains, "learning") && !Has(silo.Grains, IGraphFilesGrain.Name)))
-            throw new GraphFailedException("A silo runs a version that does not support graphs. Update all silos.");
         try
         {
             return await new LearningWork(Grains).RunAsync<T>(task, progress, cancellationToken).ConfigureAwait(false);
@@ -77,8 +72,6 @@ public sealed class ClusterGraphs
         {
             throw new GraphFailedException(e.Message);
         }
-
-        static bool Has<TValue>(IReadOnlyDictionary<GrainType, TValue> grains, string name) => grains.ContainsKey(GrainType.Create(name));
     }
 
     private async Task<Graph> LoadAsync(

@@ -32,9 +32,7 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>The position after the last event that <see cref="ReadAsync"/> returned. Another reader can resume from it.</summary>
     string Position { get; }
 
-    /// <summary>
-    /// Identifies the log that <see cref="Position"/> is in, or null. It is stored beside the position, where earlier releases ignore it.
-    /// </summary>
+    /// <summary>Identifies the log that <see cref="Position"/> is in, or null. It is stored beside the position.</summary>
     string? Origin => null;
 
     /// <summary>Completes when there may be new events. Null if the reader must be polled.</summary>

@@ -19,13 +19,6 @@ public enum StreamState
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStatus")]
 public sealed record StreamStatus
 {
-    // Compatibility(0.2.0): As an array, the field is sent without the name of its type, which earlier clients do not know.
-    [Id(20)]
-    private readonly StreamOperator[]? _operators;
-
-    [Id(42)]
-    private readonly TableCopy[]? _copies;
-
     /// <summary>Gets the stream's name.</summary>
     [Id(0)]
     public required string Name { get; init; }
@@ -125,16 +118,17 @@ public sealed record StreamStatus
 
     /// <summary>Gets warnings that explain why events are missing from results, windows stay open or predictions may be wrong.</summary>
     [Id(19)]
-    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
+    public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>
-    /// Gets the stream's graph: its sources, stages, sinks and views, each after its inputs. Empty while the stream is not running, or runs
-    /// on a silo of a release without these statistics.
+    /// Gets the stream's graph: its sources, stages, sinks and views, each after its inputs. Empty while the stream is not running.
     /// </summary>
-    public IReadOnlyList<StreamOperator> Operators { get => _operators ?? []; init => _operators = value?.ToArray(); }
+    [Id(20)]
+    public IReadOnlyList<StreamOperator> Operators { get; init; } = [];
 
     /// <summary>Gets the state of each plain copy of a PostgreSQL table. Empty for other streams.</summary>
-    public IReadOnlyList<TableCopy> Copies { get => _copies ?? []; init => _copies = value?.ToArray(); }
+    [Id(42)]
+    public IReadOnlyList<TableCopy> Copies { get; init; } = [];
 
     /// <summary>Gets whether <see cref="Problem"/> is only about some of the <see cref="Copies"/>, while the others continue.</summary>
     [Id(43)]

@@ -54,7 +54,7 @@ internal sealed class OrderScenario
     /// <exception cref="SimulationFailedException">The sink differs from the source table, or from that of one silo.</exception>
     public SeedSummary Run(bool hasStamps = true)
     {
-        var (log, deaths) = Simulate(silos: 3, _random.Next(5), _ => !hasStamps);
+        var (log, deaths) = Simulate(silos: 3, _random.Next(5), hasStamps ? StreamRules.Standard : new StampsFrom(long.MaxValue));
         if (_steps[^1] == "shared key")
         {
             // Partitions may interleave in any way, but the sink must see the order that the key saw.
@@ -63,7 +63,8 @@ internal sealed class OrderScenario
         }
         else
         {
-            Compare("one silo", Simulate(silos: 1, troubles: 0, _ => false).Log.OrderBy(row => row.Part), log.OrderBy(row => row.Part));
+            var alone = Simulate(silos: 1, troubles: 0, StreamRules.Standard).Log;
+            Compare("one silo", alone.OrderBy(row => row.Part), log.OrderBy(row => row.Part));
         }
 
         if (!TimedEnds.Contains(_steps[^1]))
@@ -72,11 +73,10 @@ internal sealed class OrderScenario
         return new SeedSummary().With("deaths", deaths).With("results", log.Count);
     }
 
-    /// <summary>Silos that write no stamps leave and join, so that runs with and without stamps load each other's state.</summary>
-    public SeedSummary RunWithOlderSilos()
+    /// <summary>The first runs store their waiting events without stamps, as 0.3.0 did. A later run loads them.</summary>
+    public SeedSummary RunFromStateWithoutStamps()
     {
-        var older = $"silo {1 + _random.Next(3)}";
-        var (log, deaths) = Simulate(silos: 2, troubles: 8, silo => silo == older);
+        var (log, deaths) = Simulate(silos: 2, troubles: 8, new StampsFrom(2 + _random.Next(4)));
         var copies = 1 << _steps.Count(step => step == "copies");
         Compare("the updates", Source.SelectMany(row => Enumerable.Repeat((row.Part, row.Revision), copies)),
             log.Select(row => (row.Part, row.Revision)).Order());
@@ -156,7 +156,7 @@ internal sealed class OrderScenario
         .. Enumerable.Range(0, Ids).Select(id => new Row(Kind.Probe, part, id, 0, 0, Noon + Hour)),
     ];
 
-    private (IReadOnlyList<Row> Log, int Deaths) Simulate(int silos, int troubles, Func<string, bool> isOlder)
+    private (IReadOnlyList<Row> Log, int Deaths) Simulate(int silos, int troubles, StreamRules rules)
     {
         var events = new SimulatedEvents();
         var arrived = Array.ConvertAll(_parts, part => part.ToList());
@@ -165,10 +165,9 @@ internal sealed class OrderScenario
         var results = _steps.Index().Aggregate(
             source.Where(row => row.Kind == Kind.Update), (rows, step) => Apply(step.Item, step.Index, rows, source, _hasTime));
         var code = StreamCode.Read(StreamCode.Write([results.OutputOf(new SimulatedSink<Row>())], out var assemblies), assemblies);
-        var simulation = new StreamSimulation(code, events, _random.Next, StreamRules.Standard)
+        var simulation = new StreamSimulation(code, events, _random.Next, rules)
         {
             FirstSilos = silos,
-            IsOlder = isOlder,
             StepsPerFault = 1_500,
         };
 
@@ -195,4 +194,9 @@ internal sealed class OrderScenario
     }
 
     internal sealed record Row(Kind Kind, int Part, int Id, int Revision, int Route, DateTime Time, int Copy = 0, long Hash = 0);
+
+    private sealed class StampsFrom(long firstRun) : StreamRules
+    {
+        public override bool UsesStamps(long run) => run >= firstRun;
+    }
 }

@@ -16,8 +16,8 @@ public sealed class OrderSimulationTests
     [InlineData("process")]
     [InlineData("as of")]
     [InlineData("unmatched")]
-    public void RandomChain_WhileAnOlderSiloLeavesOrJoins_EmitsEachResultOnce(string last) =>
-        Assert.True(Seeds.Run(1, world => new OrderScenario(world, last).RunWithOlderSilos(), oneIn: 10)["deaths"] > 0);
+    public void RandomChain_FromAStateWithoutStamps_EmitsEachResultOnce(string last) =>
+        Assert.True(Seeds.Run(1, world => new OrderScenario(world, last).RunFromStateWithoutStamps(), oneIn: 10)["deaths"] > 0);
 
     [LongestTheory]
     [MemberData(nameof(Operators))]

@@ -98,16 +98,14 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
     }
 
     [LongTheory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public async Task CsvFile_FormattedByAllSilosOrBesideOlderOnes_HasTheLinesInOrder(bool isSorted, bool hasOlderSilos)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task CsvFile_FormattedByAllSilos_HasTheLinesInOrder(bool isSorted)
     {
         const int Count = 9000;
         var (input, output) = (Numbers(Count), _folder.File("out.csv"));
         var lines = isSorted ? silos.Data.ReadText(input).OrderByDescending(line => line) : silos.Data.ReadText(input);
-        var sent = Watch(_ => true, isOlder: item => hasOlderSilos && item.Attempt.Task.Index % 2 == 0);
+        var sent = Watch(_ => true);
 
         var result = await lines.Select(line => line + ",").WriteCsvAsync(output, Token);
 
@@ -115,24 +113,22 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         Assert.Equal((isSorted ? expected.Reverse() : expected).Prepend("Value"), File.ReadLines(output));
         var hash = Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(output, Token)));
         Assert.Equal((Count, hash), (result.Total, result.Sha256));
-        Assert.InRange(sent.Count(value => value < 0), hasOlderSilos ? 1 : Count, hasOlderSilos ? Count - 1 : Count);
+        Assert.Equal((Count, Count), (sent.Count, sent.Count(value => value < 0)));
     }
 
     /// <summary>Lines of ten bytes.</summary>
     private string Numbers(int count) => _folder.Write("in.txt", string.Concat(Enumerable.Range(0, count).Select(line => $"{line:D9}\n")));
 
     /// <summary>Collects the values of the pairs that the write task fetches.</summary>
-    private ConcurrentQueue<long> Watch(Func<FetchItem, bool> isWanted, Func<FetchItem, bool>? isOlder = null)
+    private ConcurrentQueue<long> Watch(Func<FetchItem, bool> isWanted)
     {
         var values = new ConcurrentQueue<long>();
         silos.Filter = call => call.MethodName == nameof(IPartitionHost.FetchAsync)
-            && call.Request.GetArgument(1) is FetchItem[] and [var item] && isWanted(item) ? FetchAsync(call, item) : call.Invoke();
+            && call.Request.GetArgument(1) is FetchItem[] and [var item] && isWanted(item) ? FetchAsync(call) : call.Invoke();
         return values;
 
-        async Task FetchAsync(IIncomingGrainCallContext call, FetchItem item)
+        async Task FetchAsync(IIncomingGrainCallContext call)
         {
-            if (isOlder?.Invoke(item) == true)
-                call.Request.SetArgument(1, new[] { item with { AcceptsLines = false } });
             await call.Invoke();
             foreach (var block in ((IReadOnlyList<FetchedItem>)call.Result!)[0].Blocks)
             {

@@ -165,7 +165,7 @@ public sealed class DiskTests : IDisposable
     [Fact]
     public void LockedFolder_DeletesTheFoldersOfKilledSilos_AndKeepsThoseInUse()
     {
-        string[] left = ["killed/rows", "killed.lock", "of-0.4.0/rows", "of-0.4.0/.lock"];
+        string[] left = ["killed/rows", "killed.lock"];
         Array.ForEach(left, name => _folder.Write(name));
         using (var running = new LockedFolder(_folder.Path))
         {

@@ -118,15 +118,15 @@ public sealed class StreamStateTests
     }
 
     [LongFact]
-    public void Plan_WithAnEarlierLayout_NamesAnOperatorThatOlderSilosLack()
+    public void Plan_WithAnEarlierLayout_IsStillItsBuild()
     {
         var next = PlanOf(Counts(PhaseWithHeld.Paid));
 
         var (stored, _) = new PlanChange(PlanOf(Counts(Phase.Paid)), next).Apply(new());
 
-        Assert.Contains("outputs of version 0.4", stored.Pipeline, StringComparison.Ordinal);
+        Assert.Contains(stored.Pieces, piece => piece.Layouts is not null);
         Assert.True(stored.IsSameBuild(next));
-        Assert.Equal(next.Pipeline, new PlanChange(next, next).Apply(new()).Plan.Pipeline);
+        Assert.Equal(next.Pieces, new PlanChange(next, next).Apply(new()).Plan.Pieces);
     }
 
     private static StreamPlan PlanOf(Build build) =>

@@ -62,7 +62,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
             return string.Join(' ', change.Differences);
 
         (_plan, var record) = change.Apply(JsonSerializer.Deserialize<StreamRecord>(_stored)!);
-        _code = StreamCode.Read(PipelinePlan.Read(_plan.Unguarded()), assemblies, _plan);
+        _code = StreamCode.Read(PipelinePlan.Read(_plan.Pipeline), assemblies, _plan);
         Restart(_ => record);
         return null;
     }
@@ -112,7 +112,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     {
         _member.OpenAsync(share).Ignore();
         Assert.True(await _member.OpenAsync(share));
-        return new(true) { CanKeepOrder = true };
+        return new(true);
     }
 
     public Task<EpochReport?> EndAsync(string silo, EpochEnd end) => _member.EndAsync(end);

@@ -26,7 +26,7 @@ public sealed class WatermarkGateTests
         Assert.Equal<long>([0, 0, 500], [End(500, 499), End(10, 9, active: 510), End(20, 19, active: 520)]);
 
     [Fact]
-    public void Watermark_WithASiloOfAnEarlierRelease_AppliesAtOnce() => Assert.Equal(10, End(10, null));
+    public void Watermark_WithNoConfirmationToAwait_AppliesAtOnce() => Assert.Equal(10, End(10, null));
 
     private static EpochReport Report(long endedAt, SiloClock clock) =>
         new() { Run = 1, Epoch = 1, Parts = new Dictionary<string, PartPosition>(), Clock = clock, EndedAt = endedAt };

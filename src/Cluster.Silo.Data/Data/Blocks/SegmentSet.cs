@@ -33,8 +33,6 @@ internal sealed class SegmentSet : IDisposable
 
     public int BlockCount(int segment) => _segments[segment].Count;
 
-    public long SegmentBytes(int segment) => _segments[segment].Sum(block => (long)block.Length);
-
     /// <summary>Adds a block to a segment; its bytes are copied.</summary>
     public void Append(int segment, ReadOnlySpan<byte> bytes)
     {
@@ -59,21 +57,29 @@ internal sealed class SegmentSet : IDisposable
 
     /// <summary>The bytes of a block.</summary>
     /// <exception cref="ObjectDisposedException">The output was discarded.</exception>
-    public byte[] Read(int segment, int block)
+    public byte[] Read(int segment, int block) => Read(_segments[segment][block]);
+
+    /// <summary>Empties a segment, and yields the blocks that it had. The writer may refill the segment meanwhile.</summary>
+    public IEnumerable<byte[]> Drain(int segment)
     {
-        _memory.LimitGarbage();
-        var (memory, offset, length) = _segments[segment][block];
-        if (memory is not null)
-            return memory;
+        var blocks = new Queue<Block>(_segments[segment]);
+        _segments[segment].Clear();
+        while (blocks.TryDequeue(out var block))
+        {
+            Bytes -= block.Length;
+            lock (_gate)
+            {
+                ObjectDisposedException.ThrowIf(_disposed, this);
+                var held = block.Memory?.Length ?? 0;
+                _reserved -= held;
+                _memory.Release(held);
+            }
 
-        var bytes = new byte[length];
-        for (var read = 0; read < length;)
-            read += OrThrow(RandomAccess.Read(_file!, bytes.AsSpan(read), offset + read));
-
-        return bytes;
+            yield return Read(block);
+        }
     }
 
-    /// <summary>As <see cref="Read"/>, for callers that must not block.</summary>
+    /// <summary>As <see cref="Read(int, int)"/>, for callers that must not block.</summary>
     /// <exception cref="ObjectDisposedException">The output was discarded.</exception>
     public async ValueTask<byte[]> ReadAsync(int segment, int block, CancellationToken cancellationToken)
     {
@@ -104,6 +110,20 @@ internal sealed class SegmentSet : IDisposable
 
     private static int OrThrow(int read) =>
         read > 0 ? read : throw new EndOfStreamException("A file in the work folder was truncated by another process.");
+
+    private byte[] Read(Block block)
+    {
+        _memory.LimitGarbage();
+        var (memory, offset, length) = block;
+        if (memory is not null)
+            return memory;
+
+        var bytes = new byte[length];
+        for (var read = 0; read < length;)
+            read += OrThrow(RandomAccess.Read(_file!, bytes.AsSpan(read), offset + read));
+
+        return bytes;
+    }
 
     private readonly record struct Block(byte[]? Memory, long Offset, int Length);
 }

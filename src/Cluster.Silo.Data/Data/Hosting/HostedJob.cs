@@ -46,8 +46,8 @@ internal sealed class HostedJob : IDisposable
 
     public JobPlan Plan { get; }
 
-    public JobTables Tables => Plan.Tables ?? throw new InputException(
-        "A silo of an earlier version has driven this job, and has lost its tables. Upgrade all silos, and run the job again.");
+    /// <summary>The tables of a pipeline that reads or writes one.</summary>
+    public JobTables Tables => Plan.Tables!;
 
     public long Epoch { get; set; }
 

@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Runtime.Loader;
 using Cluster.Data;
-using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
@@ -22,9 +21,7 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
 
     /// <exception cref="JobCodeException">The code cannot be found, created or configured.</exception>
     public static JobCode Load(JobSpec spec, UploadedBuild? build, ClusterDataOptions options) =>
-        spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan)
-            ? PipelineJobCode.Load(spec, plan, build, options)
-            : MapReduceCode.LoadClasses(spec, build, options);
+        spec.Pipeline is { } plan ? PipelineJobCode.Load(spec, plan, build, options) : MapReduceCode.LoadClasses(spec, build, options);
 
     /// <summary>Lists the input files with their formats, and plans the use of tables.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>

@@ -115,16 +115,15 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
         Blocks.SegmentSet output, FetchItem item, long limit, CancellationToken cancellationToken)
     {
         var blocks = new List<byte[]>();
-        var segment = item.AcceptsLines && output.BlockCount(item.Segment + 1) > 0 ? item.Segment + 1 : item.Segment;
         var next = item.FromBlock;
-        for (long bytes = 0; next < output.BlockCount(segment) && bytes < limit; next++)
+        for (long bytes = 0; next < output.BlockCount(item.Segment) && bytes < limit; next++)
         {
-            var block = await output.ReadAsync(segment, next, cancellationToken);
+            var block = await output.ReadAsync(item.Segment, next, cancellationToken);
             blocks.Add(block);
             bytes += block.Length;
         }
 
-        return new FetchedItem(blocks, IsEnd: next >= output.BlockCount(segment), IsMissing: false);
+        return new FetchedItem(blocks, IsEnd: next >= output.BlockCount(item.Segment), IsMissing: false);
     }
 
     private static HostReport Refusal(Standing standing) => new(standing, 0, [], 0);

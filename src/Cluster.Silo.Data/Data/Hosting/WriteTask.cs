@@ -43,14 +43,13 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
     /// <summary>Computes the result, and writes and completes the file if the job has one.</summary>
     protected abstract Task<WrittenResult> WriteAsync(ResultFile? file);
 
-    protected async Task MergeAsync(
-        IEnumerable<(TaskId Source, int Segment)> parts, PairOrdering ordering, PairMerge.TakePair take, bool acceptsLines = false)
+    protected async Task MergeAsync(IEnumerable<(TaskId Source, int Segment)> parts, PairOrdering ordering, PairMerge.TakePair take)
     {
         var feeds = new Dictionary<PairCursor, SegmentFeed>();
         foreach (var (source, segment) in parts)
         {
             var output = job.OutputOf(source) ?? throw new OutputLostException();
-            var feed = new SegmentFeed(job, task, output.Host, new FetchItem(output.Attempt, segment, 0, acceptsLines), Stopping);
+            var feed = new SegmentFeed(job, task, output.Host, new FetchItem(output.Attempt, segment, 0), Stopping);
             feeds.Add(feed.Cursor, feed);
         }
 

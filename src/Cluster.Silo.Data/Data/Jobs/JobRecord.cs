@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Cluster.Data;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
+using Cluster.Silo.Migrations;
 using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
@@ -61,7 +62,7 @@ internal sealed record JobRecord
     public bool IsFinal => State is JobState.Succeeded or JobState.Failed or JobState.Cancelled;
 
     public static JobRecord? Read(StoredDocument document) =>
-        document.Json is { } json ? JsonSerializer.Deserialize<JobRecord>(json) : null;
+        document.Json is { } json ? JsonSerializer.Deserialize<JobRecord>(JobMigration.Apply(json)) : null;
 
     public void WriteTo(StoredDocument document) => document.Json = JsonSerializer.Serialize(this);
 }

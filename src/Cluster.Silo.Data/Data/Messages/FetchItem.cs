@@ -1,14 +1,9 @@
 namespace Cluster.Silo.Data.Messages;
 
 /// <summary>A request for a segment of an output, starting at a given block.</summary>
-/// <remarks>
-/// With <c>AcceptsLines</c>, a silo that has formatted this part of a pipeline's result sends the lines. Compatibility(0.3.0): Older silos
-/// send the items.
-/// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.FetchItem")]
 internal readonly record struct FetchItem(
-    [property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock,
-    [property: Id(3)] bool AcceptsLines = false);
+    [property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock);
 
 /// <summary>Blocks of a segment.</summary>
 /// <param name="Blocks">

@@ -31,7 +31,7 @@ internal interface IPartitionHost : IGrainService
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(string jobId, long epoch);
 
-    /// <summary>Returns whether this silo accepts uploads, and which packages it lacks. Silos of 0.2.0 lack this method.</summary>
+    /// <summary>Returns whether this silo accepts uploads, and which packages it lacks.</summary>
     [Alias("Offer"), ResponseTimeout("00:00:05")]
     Task<UploadTerms> OfferAsync(PackageAssembly[] packages);
 }

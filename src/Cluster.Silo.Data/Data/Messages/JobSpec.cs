@@ -4,14 +4,14 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>The common form of all job options: a mapper, a reducer and their settings.</summary>
+/// <summary>The common form of all job options: a pipeline, or a mapper, a reducer and their settings.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobSpec")]
 internal sealed record JobSpec
 {
     public const string WordCountKind = "WordCount";
 
     [Id(0)]
-    public required string Kind { get; init; }
+    public string Kind { get; init; } = "";
 
     [Id(1)]
     public required IReadOnlyList<string> Paths { get; init; }
@@ -32,16 +32,20 @@ internal sealed record JobSpec
     public int? Partitions { get; init; }
 
     [Id(7)]
-    public required string Mapper { get; init; }
+    public string Mapper { get; init; } = "";
 
     [Id(8)]
-    public required string Reducer { get; init; }
+    public string Reducer { get; init; } = "";
 
     [Id(9)]
     public string? Assembly { get; init; }
 
     [Id(10)]
-    public required IReadOnlyDictionary<string, string> Settings { get; init; }
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The written plan of a pipeline. Null for other jobs.</summary>
+    [Id(20)]
+    public string? Pipeline { get; init; }
 
     /// <summary>The encoding of files without a byte-order mark, or null.</summary>
     [Id(11)]

@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Blocks;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Writes a task's output, with one segment per partition of each later shuffle. Two more segments hold the result's items and their
-/// formatted lines, if a pipeline ends here. Shuffle pairs are first folded by key. Not thread-safe.
+/// Writes a task's output, with one segment per partition of each later shuffle. One more segment holds the result, if a pipeline ends
+/// here. Shuffle pairs are first folded by key. Not thread-safe.
 /// </summary>
 internal sealed class ShuffleWriter : IDisposable
 {
@@ -34,7 +34,7 @@ internal sealed class ShuffleWriter : IDisposable
         _combiners = new Combiner?[targets.Count];
         _rented = new KeyTable?[targets.Count];
         _entries = new int[targets.Count];
-        _output = blocks.Create((targets.Count * partitions) + 2);
+        _output = blocks.Create((targets.Count * partitions) + 1);
         _result = new PairWriter(block => _output.Append(targets.Count * partitions, block));
     }
 

@@ -23,7 +23,7 @@ internal sealed class PipelineCode
         Result = IsCarried ? root.Carried() : Gathered(root).Carried();
         StagesOf(Result);
         Shuffles = IsCarried ? 1 : _channels[Result].Shuffle;
-        Format = plan.EscapeFormulas ? ItemFormats.EscapedCsv : plan.Format;
+        Format = plan.Format;
     }
 
     /// <summary>How the result file is written; null when there is none.</summary>

@@ -10,11 +10,9 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>
-/// A job that runs the stages of a pipeline. Its first stage may be a mapper that the silo has, such as the word count's.
-/// </summary>
+/// <summary>A job that runs the stages of a pipeline.</summary>
 internal sealed class PipelineJobCode(
-    JobSpec spec, AssemblyLoadContext? context, PipelinePlan plan, PipelineCode pipeline, Type? mapper, int maxLineBytes)
+    JobSpec spec, AssemblyLoadContext? context, PipelinePlan plan, PipelineCode pipeline, int maxLineBytes)
     : JobCode(spec, context)
 {
     public override int Shuffles => pipeline.Shuffles;
@@ -26,8 +24,7 @@ internal sealed class PipelineJobCode(
         {
             var plan = PipelinePlan.Read(planText);
             (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
-            var mapper = spec.Mapper == PipelinePlan.Name ? null : Find<Mapper>(spec.Mapper, null, null);
-            var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), mapper, options.MaxLineBytes);
+            var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), options.MaxLineBytes);
             code.CreateMap(0, null);
             return code;
         }
@@ -53,8 +50,9 @@ internal sealed class PipelineJobCode(
         return (PipelineInputs.List(plan, tableFiles, maxLineBytes, stores, cancellationToken), planned);
     }
 
-    public override SplitMap CreateMap(int split, TaskTables? tables) =>
-        mapper is null ? new PipelineMap(pipeline, split, tables, maxLineBytes) : new LineMap(CreateMapper(mapper), maxLineBytes);
+    public override SplitMap CreateMap(int split, TaskTables? tables) => plan.CountsWords
+        ? new LineMap(CreateMapper(typeof(WordCountMapper)), maxLineBytes)
+        : new PipelineMap(pipeline, split, tables, maxLineBytes);
 
     public override IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) => pipeline.TargetsOf(stage);
 
@@ -69,7 +67,7 @@ internal sealed class PipelineJobCode(
         try
         {
             if (ResultLines.AreWanted(pipeline, job.Plan))
-                ResultLines.AddTo(output, job.Plan.SegmentOf(Shuffles, 0, task.Attempt.Task), pipeline, task.Stopping.Token);
+                ResultLines.Format(output, job.Plan.SegmentOf(Shuffles, 0, task.Attempt.Task), pipeline, task.Stopping.Token);
 
             return output;
         }

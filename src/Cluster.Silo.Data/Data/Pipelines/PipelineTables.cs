@@ -6,7 +6,6 @@ using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Sql;
-using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
@@ -15,14 +14,12 @@ namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Plans the table reads and writes of pipelines, and commits the writes.</summary>
 internal sealed class PipelineTables(
-    TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules, IClusterMembershipService membership,
-    IClusterManifestProvider manifests, INamedTables? streams = null)
+    TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules, INamedTables? streams = null)
 {
     /// <exception cref="AccessDeniedException">The job writes a table that the calling program may not write.</exception>
     public async Task CheckCallerAsync(JobSpec spec, CancellationToken cancellationToken)
     {
-        if (WriteRules.Caller is { } program && spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan)
-            && TableTarget.Of(PipelinePlan.Read(plan)) is { Name: var name })
+        if (WriteRules.Caller is { } program && spec.Pipeline is { } plan && TableTarget.Of(PipelinePlan.Read(plan)) is { Name: var name })
         {
             var location = (await catalog.FindAsync(name, cancellationToken))?.Location;
             var path = $"{location ?? TableWrites.ManagedRoot + name.ToLowerInvariant()}/"["store://".Length..].Split('/', 2);
@@ -62,7 +59,6 @@ internal sealed class PipelineTables(
                 write = write with { IsBlind = true };
             }
 
-            // Compatibility(0.2.0): The plan of a pipeline without tables must name no type that older silos lack.
             return (write is null && schemas.Count == 0 ? null : new JobTables(schemas, write, written, [.. warnings]), files);
         }
         catch (Exception e) when (e is TableException or StoreException)
@@ -120,13 +116,6 @@ internal sealed class PipelineTables(
 
     private async Task<InputFile[]> PinAsync(TableSnapshot table, int source, CancellationToken cancellationToken)
     {
-        if ((table.State.ColumnMapping is not null || table.Files.Any(file => file.Deleted is not null))
-            && !PackingSilos.AreAll(membership.CurrentSnapshot.Members.Values.Where(IsActive), manifests.Current))
-        {
-            throw new TableException($"The table at {table.Location} has deletion vectors or column mapping, which a silo of an earlier "
-                + "release would misread. Upgrade all silos, or use ReadSql.");
-        }
-
         var inputs = new StoreInputs(stores, cancellationToken);
         var located = await table.LocateAsync(table.Files, cancellationToken);
         return [.. located.Zip(table.Files, (stored, file) => inputs.InputOf(table.Store, stored) with
@@ -138,7 +127,5 @@ internal sealed class PipelineTables(
                 [source] = JsonSerializer.Serialize(KeyValuePair.Create(table.Location, file.Deleted)),
             },
         })];
-
-        static bool IsActive(ClusterMember silo) => silo.Status == SiloStatus.Active;
     }
 }

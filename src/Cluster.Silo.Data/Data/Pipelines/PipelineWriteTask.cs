@@ -20,7 +20,7 @@ internal sealed class PipelineWriteTask(HostedJob job, HostedTask task, Pipeline
         var run = await Workers.RunAsync(() => StageRun.Last(pipeline, result, Stopping), Stopping);
         var parts = pipeline.ResultFrom.SelectMany(stage => Job.Plan.TasksOf(stage, Job.Splits.Count))
             .Select(source => (source, Job.Plan.SegmentOf(pipeline.Shuffles, 0, source)));
-        await MergeAsync(parts, PairOrdering.ByKey, ResultLines.Into(result, run), acceptsLines: true);
+        await MergeAsync(parts, PairOrdering.ByKey, ResultLines.Into(result, run));
         await Workers.RunAsync(run.Complete, Stopping);
         if (file is not null)
         {

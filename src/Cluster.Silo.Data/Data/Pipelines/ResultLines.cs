@@ -5,10 +5,7 @@ using Cluster.Silo.Data.Pairs;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>
-/// Formats a task's part of a CSV or JSON result, so that the write task only merges lines. Compatibility(0.3.0): The lines follow the
-/// items in a segment of their own, because the write task of an older silo reads the items.
-/// </summary>
+/// <summary>Formats a task's part of a CSV or JSON result, so that the write task only merges lines.</summary>
 /// <remarks>A line's key is the item's position and then the text. Its value is the position's length, negated; an item's is 1.</remarks>
 internal sealed class ResultLines(string? format) : ResultSink
 {
@@ -17,18 +14,18 @@ internal sealed class ResultLines(string? format) : ResultSink
     public static bool AreWanted(PipelineCode pipeline, JobPlan plan) =>
         pipeline.Format is ItemFormats.Csv or ItemFormats.EscapedCsv or ItemFormats.Json && plan.Partitions > JobPlan.PartitionsPerSilo;
 
-    /// <summary>Fills the segment after <paramref name="items"/>.</summary>
-    public static void AddTo(SegmentSet output, int items, PipelineCode pipeline, CancellationToken cancellationToken)
+    /// <summary>Replaces the items in a segment with their lines.</summary>
+    public static void Format(SegmentSet output, int segment, PipelineCode pipeline, CancellationToken cancellationToken)
     {
-        if (output.BlockCount(items) == 0)
+        if (output.BlockCount(segment) == 0)
             return;
 
         var lines = new ResultLines(pipeline.Format);
         var run = StageRun.Last(pipeline, lines, cancellationToken);
-        var writer = new PairWriter(block => output.Append(items + 1, block));
-        for (var block = 0; block < output.BlockCount(items); block++)
+        var writer = new PairWriter(block => output.Append(segment, block));
+        foreach (var block in output.Drain(segment))
         {
-            var item = new PairReader(output.Read(items, block));
+            var item = new PairReader(block);
             while (item.Read())
             {
                 var position = item.Key[..Flow.LengthOfPosition(item.Key)];

@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Silo.Data.Jobs;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Uploads;
@@ -17,7 +18,7 @@ internal sealed class JobBuilds(IGrainFactory grains) : IBuildUsers
     {
         var jobs = await grains.GetGrain<IJobIndexGrain>(0).ListUnfinishedAsync(cancellationToken);
         var options = await Task.WhenAll(jobs.Select(job => grains.GetGrain<IJobGrain>(job).GetOptionsAsync(cancellationToken)));
-        return [.. options.OfType<MapReduceOptions>().Select(own => own.Assembly)];
+        return [.. options.OfType<JobOptions>().Select(job => JobSpecs.Of(job).Assembly)];
     }
 }
 

@@ -27,10 +27,6 @@ internal sealed class UploadGrain(
 
     public async Task<UploadTerms> OfferAsync(PackageAssembly[] packages, CancellationToken cancellationToken)
     {
-        // Compatibility(0.2.0): Those silos cannot load an upload.
-        if (Builds.HasOldSilo(manifest))
-            return new UploadTerms(Builds.OldSilos, []);
-
         var answers = await Task.WhenAll(manifest.Current.Silos.Keys.Where(silo => !silo.Equals(local.SiloAddress))
             .Select(silo => AskAsync(silo, packages)).Prepend(Task.Run(() => uploads.Answer(packages))));
         return Array.Find(answers, answer => answer.Refusal is not null)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Silo.Migrations;
 using Cluster.Silo.Storage;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
@@ -24,7 +25,8 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     public async Task<StoredStream?> ReadAsync()
     {
         _state = await _row.ReadAsync();
-        return _state.Json is { } json ? JsonSerializer.Deserialize<StoredStream>(json) : null;
+        var stream = _state.Json is { } json ? JsonSerializer.Deserialize<StoredStream>(json) : null;
+        return stream is null ? null : stream with { Plan = StreamPlanMigration.Apply(stream.Plan) };
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
+using Cluster.Silo.Migrations;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Files;
@@ -75,7 +76,7 @@ internal sealed class StreamGrain(
                 return;
 
             await builds.UseAsync(plan.Assembly);
-            plan = StreamPieces.Describe(plan, await CheckAsync(plan));
+            await CheckAsync(plan);
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             var before = stream.Plan;
@@ -263,10 +264,9 @@ internal sealed class StreamGrain(
     /// <summary>Stops the old build, and returns the stream migrated to the new one.</summary>
     private async Task<StoredStream> UpgradeAsync(StreamPlan plan, StreamPiece[] mayDrop)
     {
-        StreamServices.ThrowIfUnreadable(_stream!.Plan);
-        var change = new PlanChange(await DescribeAsync(_stream.Plan), plan);
+        var change = new PlanChange(await DescribeAsync(_stream!.Plan), plan);
 
-        // Compatibility(0.3.0): Older clients return the pieces without their descriptions.
+        // The client may have seen the pieces before they were described.
         if (change.Dropped.Select(IdentityOf).Except(mayDrop.Select(IdentityOf)).Any())
         {
             throw new ArgumentException(
@@ -299,7 +299,7 @@ internal sealed class StreamGrain(
         {
             return plan.IsDescribed() || plan.Sql is not null
                 ? plan
-                : await Task.Run(async () => StreamPieces.Describe(plan, await services.CodeOfAsync(plan)));
+                : await Task.Run(async () => StreamPlanMigration.Describe(plan, await services.CodeOfAsync(plan)));
         }
         catch (Exception e) when (e is not OrleansException)
         {
@@ -342,7 +342,7 @@ internal sealed class StreamGrain(
     }
 
     /// <summary>Verifies that this silo can run the stream before it starts.</summary>
-    private async Task<StreamCode> CheckAsync(StreamPlan plan)
+    private async Task CheckAsync(StreamPlan plan)
     {
         try
         {
@@ -358,7 +358,6 @@ internal sealed class StreamGrain(
 
             await tables.RunAsync(
                 code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
-            return code;
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {

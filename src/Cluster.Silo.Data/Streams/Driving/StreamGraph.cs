@@ -39,8 +39,6 @@ internal sealed class StreamGraph
         })];
     }
 
-    private bool HasOldSilo => _committed.Any(report => report.SourceEvents is null);
-
     /// <summary>Counts the items of a committed epoch. A second call with the same reports does nothing.</summary>
     public void Commit(IReadOnlyList<EpochReport> reports)
     {
@@ -50,12 +48,6 @@ internal sealed class StreamGraph
         (_committed, _isEnding) = (reports, true);
         for (var index = 0; index < _counts.Length; index++)
             _counts[index] += reports.Sum(report => ItemsOf(index, report));
-
-        if (HasOldSilo)
-        {
-            Array.Clear(_counts);
-            Array.Clear(_sinks.Counts);
-        }
     }
 
     public void NoteSink(int output, bool isAwaited) => _sinkMeters[output].Note(isAwaited);
@@ -76,7 +68,7 @@ internal sealed class StreamGraph
     public StreamOperator[] Describe(int[] awaited)
     {
         var isOverdue = awaited.Length > 0 || _time.GetElapsedTime(_endedAt) > Overdue;
-        return HasOldSilo ? [] : [.. _lastEpoch.Select((node, index) => node.Kind == StreamOperatorKind.View ? node : node with
+        return [.. _lastEpoch.Select((node, index) => node.Kind == StreamOperatorKind.View ? node : node with
         {
             Count = node.Kind == StreamOperatorKind.Sink ? _sinks.Counts[OutputOf(index)] : _counts[index],
             PerSecond = isOverdue ? null : node.PerSecond,
@@ -143,7 +135,7 @@ internal sealed class StreamGraph
     };
 
     private long ItemsOf(int index, EpochReport report) =>
-        TaskOf(index) > 0 ? report.Stages[TaskOf(index)].Items : report.SourceEvents?[index] ?? 0;
+        TaskOf(index) > 0 ? report.Stages[TaskOf(index)].Items : report.SourceEvents[index];
 
     private int TaskOf(int index) => index < _code.Sources.Count ? 0 : _stages[index - _code.Sources.Count];
 

@@ -62,7 +62,7 @@ internal sealed class HostedStream : IAsyncDisposable
             }
 
             Changed();
-            return new ShareAnswer(isOpen) { CanKeepOrder = true };
+            return new ShareAnswer(isOpen);
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {

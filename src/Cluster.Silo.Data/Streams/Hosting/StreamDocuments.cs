@@ -31,8 +31,8 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
             return;
         }
 
-        // The head goes first, so that deleting finds the pieces after a crash. Earlier versions fail on its truncated section.
-        await WriteAsync(name, new StoredContent { Content = [0, 1], BytesInPieces = content.Length });
+        // The head goes first, so that deleting finds the pieces after a crash.
+        await WriteAsync(name, new StoredContent { BytesInPieces = content.Length });
         for (var at = 0; at < content.Length; at += PieceBytes)
             await WriteAsync(PieceOf(name, at), content[at..Math.Min(content.Length, at + PieceBytes)]);
     }

@@ -76,10 +76,9 @@ internal sealed class StreamServices(
     /// <exception cref="OrleansException">The storage failed; a later call may succeed.</exception>
     public async Task<StreamCode> LoadAsync(StreamPlan plan, bool isResumed = false)
     {
-        ThrowIfUnreadable(plan);
         try
         {
-            var pipeline = PipelinePlan.Read(plan.Unguarded());
+            var pipeline = PipelinePlan.Read(plan.Pipeline);
             var build = await uploads.FetchAsync(plan.Assembly);
             var grains = provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Interfaces;
             build = pipeline.Root.Uses(ICallNode.SelectAsync) ? build?.Sharing(grains.Select(grain => grain.Assembly)) : build;
@@ -97,15 +96,6 @@ internal sealed class StreamServices(
         {
             // Clients do not know that type.
             throw new ClusterException(e.Message);
-        }
-    }
-
-    public static void ThrowIfUnreadable(StreamPlan plan)
-    {
-        if (plan.Pieces.Length == 0)
-        {
-            throw new ClusterException(
-                $"The stream {plan.Name} was stored by an unreleased version, in another format. Stop it, forget it, and start it again.");
         }
     }
 

@@ -22,10 +22,7 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
 
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
 
-    /// <summary>
-    /// Whether the source announces each decimal that gains digits. Compatibility(0.4.0): Release 0.4.0 did not, and its copies then
-    /// rounded.
-    /// </summary>
+    /// <summary>Whether the source announces each decimal that gains digits. A copy that 0.4.0 stored may have rounded instead.</summary>
     public bool FollowsDigits { get; init; }
 
     public CopyPhase Phase { get; init; }

@@ -4,8 +4,8 @@ using Npgsql;
 namespace Cluster.Silo.Streams.Mirrors;
 
 /// <summary>
-/// Compatibility(0.4.0): Continues from a position of release 0.4.0, which has a hash of each table's definition and no state for each
-/// table.
+/// Continues from a position that 0.4.0 stored, which has a hash of each table's definition and no state for each table. Only the source
+/// database can supply that state.
 /// </summary>
 internal static class EarlierPosition
 {

@@ -13,9 +13,6 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     /// </summary>
     public const int Continues = -1, Ends = -2, Names = -3;
 
-    /// <summary>Compatibility(0.4.0): A silo of release 0.4.0 cannot continue. With this mark it fails, and keeps the position.</summary>
-    private static readonly CatalogMark Unknown = new("", null, "", "", null!, []);
-
     private readonly List<MirroredTable> _tables = [.. start.Mirror?.Tables ?? []];
     private List<RowChange<DatabaseRow>> _events = [];
     private bool _isWithin = start.Steps > 0;
@@ -91,7 +88,7 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     {
         var tables = _tables.FindAll(copy => copy.Phase != CopyPhase.Removed);
         var mirror = new MirrorState(tables, plan.Stream.Revision, Publication, CaughtUpAt);
-        return (At with { Mark = Unknown, OtherMarks = [], Key = null, Mirror = mirror }).Write();
+        return (At with { Mark = null, OtherMarks = [], Key = null, Mirror = mirror }).Write();
     }
 
     private void AddHeading(int number, CopyHeading heading, ChangeKind kind = ChangeKind.Insert) =>

@@ -35,7 +35,7 @@ internal sealed class MirrorSink(MirrorOutput sink, StreamOutput output, TableCa
         if (!_isLoaded)
             await LastPublishedAsync(cancellationToken);
 
-        // Compatibility(0.4.0): The events of release 0.4.0 have the numbers of the plan.
+        // The events that 0.4.0 stored begin with no names, and have the numbers of the plan.
         var (names, changes) = (sink.Tables, new OrderedDictionary<string, List<RowChange<DatabaseRow>>>(StringComparer.OrdinalIgnoreCase));
         foreach (var item in items)
         {

@@ -9,8 +9,8 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>
 /// Keeps the last epoch of an output in the database that it writes to.
 /// <para>
-/// Compatibility(0.2.0): Older silos know only the row <c>stream.0</c>. The first stream to claim that row, in <c>stream.0/owner</c>, keeps
-/// using it. Other streams of the name, in other clusters or started after that one was forgotten, use <c>stream.0/life</c>.
+/// Release 0.2.0 stored it in the row <c>stream.0</c>. The first stream to claim that row, in <c>stream.0/owner</c>, keeps using it. Other
+/// streams of the name, in other clusters or started after that one was forgotten, use <c>stream.0/life</c>.
 /// </para>
 /// </summary>
 internal sealed class PostgresEpochs(StreamOutput output)
@@ -54,10 +54,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         }
     }
 
-    /// <summary>
-    /// The last epoch. Compatibility(0.2.0): A stream without one begins above the shared row, by which an older silo would drop its
-    /// epochs.
-    /// </summary>
+    /// <summary>The last epoch. A stream without one begins above the shared row.</summary>
     public async Task<long> LastAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var (row, epochs) = await FindAsync(connection, cancellationToken);
@@ -68,11 +65,11 @@ internal sealed class PostgresEpochs(StreamOutput output)
     public async Task<bool> TryAdvanceAsync(NpgsqlConnection connection, long epoch, CancellationToken cancellationToken)
     {
         var (row, epochs) = await FindAsync(connection, cancellationToken);
-        var isFromOlderSilo = output.Format == 0 && !epochs.ContainsKey(row) && epochs.GetValueOrDefault(_shared) == epoch;
+        var isInSharedRow = output.Format == 0 && !epochs.ContainsKey(row) && epochs.GetValueOrDefault(_shared) == epoch;
 
         // The row's lock makes a publisher wait for one that has been replaced and does not know it yet.
         const string advance = $"INSERT INTO {Table} AS e VALUES ($1, $2) ON CONFLICT (output) DO UPDATE SET epoch = $2 WHERE e.epoch < $2";
-        return await connection.ExecuteAsync(advance, [row, epoch], cancellationToken) > 0 && !isFromOlderSilo;
+        return await connection.ExecuteAsync(advance, [row, epoch], cancellationToken) > 0 && !isInSharedRow;
     }
 
     /// <summary>Finds the output's row. The result is not cached, because a user may delete rows.</summary>
@@ -90,7 +87,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
             if (epochs.TryGetValue(_owner, out var claim))
                 return (claim == _claim ? _shared : _own, epochs);
 
-            // Compatibility(0.2.0): An older silo wrote a shared row without a claim, so it belongs to no stream that was created since.
+            // Only 0.2.0 stored a shared row without a claim, so it belongs to no stream that was created since.
             if (output.Format > 0 && epochs.ContainsKey(_shared))
                 return (_own, epochs);
 

@@ -182,7 +182,7 @@ public sealed class Dataset<T>
     /// <param name="cancellationToken">Cancels the wait and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteCsvAsync(string path, bool escapeFormulas, CancellationToken cancellationToken = default) =>
-        WriteAsync(path, ItemFormats.Csv, cancellationToken, escapeFormulas);
+        WriteAsync(path, escapeFormulas ? ItemFormats.EscapedCsv : ItemFormats.Csv, cancellationToken);
 
     /// <summary>
     /// Runs the pipeline and writes its items to a JSON Lines file, one JSON value per line. See
@@ -225,13 +225,13 @@ public sealed class Dataset<T>
             ArgumentException.ThrowIfNullOrEmpty(column, nameof(partitionBy));
 
         var write = new TableWriteNode<T>(Parts() with { Settings = new TableTarget(name, mode, partitionBy).Write() });
-        return PipelineJob.RunAsync(Data, write, null, ItemFormats.Parquet, escapeFormulas: false, cancellationToken);
+        return PipelineJob.RunAsync(Data, write, null, ItemFormats.Parquet, cancellationToken);
     }
 
-    private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken, bool escapeFormulas = false)
+    private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
-        return PipelineJob.RunAsync(Data, Node, path, format, escapeFormulas, cancellationToken);
+        return PipelineJob.RunAsync(Data, Node, path, format, cancellationToken);
     }
 
     private Dataset<T> Order<TKey>(Func<T, TKey> keySelector, bool descending) =>

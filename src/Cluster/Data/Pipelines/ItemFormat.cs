@@ -26,9 +26,7 @@ internal static class ItemFormats
     public const string Csv = "csv";
     public const string Json = "json";
 
-    /// <summary>
-    /// CSV for spreadsheets. Compatibility(0.2.0): A plan names it <see cref="Csv"/> with a flag, which older silos can ignore.
-    /// </summary>
+    /// <summary>CSV for spreadsheets.</summary>
     public const string EscapedCsv = "csv-escaped";
 
     /// <summary>Written by the silos, which have the library for it.</summary>

@@ -58,8 +58,8 @@ internal static class PipelineCheck
         public override Receiver<T> Open<T>()
         {
             ItemFormats.Check<T>(format);
-            if (format is ItemFormats.Csv or ItemFormats.Parquet && !CsvLine.IsValue(typeof(T)))
-                Columns = new Columns(typeof(T), hasDurations: format == ItemFormats.Csv);
+            if (format is ItemFormats.Csv or ItemFormats.EscapedCsv or ItemFormats.Parquet && !CsvLine.IsValue(typeof(T)))
+                Columns = new Columns(typeof(T), hasDurations: format != ItemFormats.Parquet);
 
             return new DryReceiver<T>();
         }

@@ -11,13 +11,8 @@ internal static class PipelineJob
 {
     private static readonly MethodInfo Words = typeof(TextExtensions).GetMethod(nameof(TextExtensions.Words))!;
 
-    public static async Task<IReadOnlyList<T>> ListAsync<T>(ClusterData data, Node<T> node, CancellationToken cancellationToken)
-    {
-        var result = await RunAsync(data, node, null, null, false, cancellationToken).ConfigureAwait(false);
-        // Compatibility(0.1.0): Older silos return no items.
-        return Unpack<T>(result.Rows
-            ?? throw new JobFailedException("The silos have run the pipeline without returning its items: they run an earlier version."));
-    }
+    public static async Task<IReadOnlyList<T>> ListAsync<T>(ClusterData data, Node<T> node, CancellationToken cancellationToken) =>
+        Unpack<T>((await RunAsync(data, node, null, null, cancellationToken).ConfigureAwait(false)).Rows!);
 
     public static async IAsyncEnumerable<T> EnumerateAsync<T>(
         ClusterData data, Node<T> node, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -27,7 +22,7 @@ internal static class PipelineJob
         int? stored = null;
         try
         {
-            var result = await RunAsync(data, jobId, node, null, ItemFormats.Pages, false, cancellationToken).ConfigureAwait(false);
+            var result = await RunAsync(data, jobId, node, null, ItemFormats.Pages, cancellationToken).ConfigureAwait(false);
             var head = RowReader.Over(result.Rows!);
             var attempt = (long)head.ReadWord(sizeof(long));
             stored = (int)head.ReadWord(sizeof(int));
@@ -56,16 +51,16 @@ internal static class PipelineJob
     /// <summary>Uploads a pipeline's code and runs it as a job. A leading word count uses the specialized mapper.</summary>
     /// <exception cref="ArgumentException">A function captures a value that cannot be sent.</exception>
     public static Task<JobResult> RunAsync(
-        ClusterData data, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken) =>
-            RunAsync(data, ClusterData.NewJobId(), node, output, format, escapeFormulas, cancellationToken);
+        ClusterData data, Node node, string? output, string? format, CancellationToken cancellationToken) =>
+            RunAsync(data, ClusterData.NewJobId(), node, output, format, cancellationToken);
 
     private static Task<JobResult> RunAsync(
-        ClusterData data, string jobId, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken)
+        ClusterData data, string jobId, Node node, string? output, string? format, CancellationToken cancellationToken)
     {
         var columns = PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
-        var writer = new PlanWriter { IgnoresKinds = !data.Uploader.HasOldSilo };
-        var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
+        var writer = new PlanWriter { IgnoresKinds = true };
+        var plan = writer.Write(counted ?? node) with { Format = format, CountsWords = counted is not null };
 
         // Methods that return items have no place for warnings.
         if (writer.Warning is not null && format is null or ItemFormats.Pages)
@@ -80,23 +75,8 @@ internal static class PipelineJob
             var root = await new ModelVersions(new(data.Grains)).PinAsync(counted ?? node, plan.Root, cancellationToken)
                 .ConfigureAwait(false);
             root = await queries.ResolveAsync(counted ?? node, root, cancellationToken).ConfigureAwait(false);
-
-            // Compatibility(0.2.0): An older silo would ignore a format that it does not know.
-            root = format == ItemFormats.Pages && root.Operator == root.Name
-                ? root with { Operator = root.Name + PlanNames.Extended }
-                : root;
-
-            // Compatibility(0.4.0): An older silo would leave out computed columns.
-            root = columns?.Computed.Count > 0 ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root;
-            var options = new MapReduceOptions
-            {
-                Paths = [.. root.Sources().Select(source => source.Settings.Path).Distinct()],
-                Output = output,
-                Mapper = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountMapper",
-                Reducer = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountReducer",
-                Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = (plan with { Root = root }).Write() },
-            };
-            JobOptionsValidation.ThrowIfInvalid(options);
+            var options = PipelineOptions.Of(plan with { Root = root }) with { Output = output };
+            JobOptionsValidation.ThrowIfInvalid(options.Checked());
             var code = await data.Uploader.ShipAsync(writer.Assemblies, cancellationToken).ConfigureAwait(false);
             try
             {
@@ -105,8 +85,7 @@ internal static class PipelineJob
                 if (counted is null && format is null or ItemFormats.Pages)
                     UnreturnedWarnings.Write(queries.Warnings.Concat(result.Warnings));
 
-                var ofKeys = writer is { HasTimeKeys: true, IgnoresKinds: false } ? TimeKeys.OldSilos : null;
-                string?[] warnings = [.. queries.Warnings, .. result.Warnings, ofKeys, writer.Warning, columns?.Warning];
+                string?[] warnings = [.. queries.Warnings, .. result.Warnings, writer.Warning, columns?.Warning];
                 return result with { Warnings = warnings.OfType<string>().ToArray() };
             }
             catch (JobFailedException e)

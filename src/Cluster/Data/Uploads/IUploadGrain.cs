@@ -53,8 +53,6 @@ internal static class Builds
 
     public const int MaxBytes = 256 << 20;
 
-    public const string OldSilos = "Some silos run a version that does not support uploads. Update them.";
-
     private const string Mark = "@sha256:";
 
     /// <summary>The name that jobs and streams store in place of a file's name. It is stored data, and must not change.</summary>
@@ -70,10 +68,4 @@ internal static class Builds
     /// <summary>Whether user code must use the silo's copy of an assembly, if there is one, because they exchange its types.</summary>
     public static bool IsShared(string name) =>
         name.Split('.')[0] is "Cluster" or "Orleans" or "System" or "Microsoft" or "netstandard" or "mscorlib";
-
-    /// <summary>
-    /// Compatibility(0.2.0): Whether any silo runs jobs but predates uploads. A client's manifest also lists the client, without grains.
-    /// </summary>
-    public static bool HasOldSilo(IClusterManifestProvider? manifest) => manifest?.Current.Silos.Values.Any(silo =>
-        silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(GrainName))) == true;
 }

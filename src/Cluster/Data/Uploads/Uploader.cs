@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Runtime.Loader;
 using System.Text.Json;
 using Cluster.Messaging.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Data.Uploads;
 
@@ -12,9 +11,6 @@ internal sealed class Uploader(IGrainFactory grains)
 {
     /// <summary>The files of loaded assemblies, cached by their module version IDs.</summary>
     private static readonly ConcurrentDictionary<string, List<LocalAssembly>> Programs = [];
-
-    /// <summary>Compatibility(0.2.0): Whether the client knows of a silo of version 0.2 or earlier.</summary>
-    public bool HasOldSilo => Builds.HasOldSilo((grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>());
 
     /// <summary>Uploads the assemblies of a plan. If the silos refuse, the result names the first one's file in their folder.</summary>
     public async Task<ShippedCode> ShipAsync(IReadOnlyList<Assembly> assemblies, CancellationToken cancellationToken)
@@ -40,7 +36,7 @@ internal sealed class Uploader(IGrainFactory grains)
     /// <exception cref="AccessDeniedException">This program lacks the developer role.</exception>
     public async Task<string> UploadAsync(Func<List<LocalAssembly>> open, CancellationToken cancellationToken)
     {
-        var (grain, assemblies) = (Grain(), Reading(open));
+        var (grain, assemblies) = (grains.GetGrain<IUploadGrain>(0), Reading(open));
         PackageAssembly[] packages =
             [.. assemblies.Where(each => each.IsPackage).Select(each => new PackageAssembly(each.Name, each.Version))];
         var terms = await grain.OfferAsync(packages, cancellationToken).ConfigureAwait(false);
@@ -100,22 +96,6 @@ internal sealed class Uploader(IGrainFactory grains)
         }
     }
 
-    private IUploadGrain Grain()
-    {
-        // Compatibility(0.2.0): An old silo cannot even forward the call as a gateway.
-        if (HasOldSilo)
-            throw new UploadRefusedException(Builds.OldSilos);
-
-        try
-        {
-            return grains.GetGrain<IUploadGrain>(0);
-        }
-        catch (ArgumentException)
-        {
-            throw new UploadRefusedException(Builds.OldSilos);
-        }
-    }
-
     private sealed class UploadRefusedException(string message) : ClusterException(message);
 }
 
@@ -124,7 +104,7 @@ internal sealed class Uploader(IGrainFactory grains)
 /// <param name="Refusal">Why the code was not uploaded, or null.</param>
 internal sealed record ShippedCode(string? Assembly, string? Refusal)
 {
-    /// <summary>Whether the upload was refused and loading from the folder failed too. All silo versions use this wording.</summary>
+    /// <summary>Whether the upload was refused and loading from the folder failed too.</summary>
     public bool Explains(Exception failure) => Refusal is not null && failure.Message.Contains(": The assembly ", StringComparison.Ordinal);
 
     public string Explain(Exception failure) => $"{failure.Message} It was not uploaded either: {Refusal}";

@@ -57,7 +57,6 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private const long EpochsPastSinks = 1_000_000;
 
     private readonly HashSet<string> _assigned = [];
-    private readonly HashSet<string> _olderSilos = [];
     private bool _hasAskedSinks = record.Run == 0;
     private StreamRecord _saved = record;
     private int[] _owners = [];
@@ -113,7 +112,6 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         _assigned.Clear();
         _left = silos.LeftAsync(active);
         var parts = await NewPartsAsync().ConfigureAwait(false);
-        var keepsOrder = !_olderSilos.Overlaps(active);
         var answers = await Task.WhenAll(active.Select((silo, i) => silos.OpenAsync(silo, new StreamShare
         {
             Run = Record.Run,
@@ -128,16 +126,12 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             Rewound = Record.Rewound,
             Rebuilds = !Record.IsRebuilt,
             Skipped = Record.Skipped,
-            KeepsOrder = keepsOrder,
         }))).ConfigureAwait(false);
 
-        // Compatibility(0.3.0): An older silo writes no stamps, so the others need a run in which they expect none.
-        _olderSilos.UnionWith(active.Where((_, i) => answers[i] is { IsOpen: true, CanKeepOrder: false }));
         if (answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure)
             return await FailAsync(failure).ConfigureAwait(false);
 
-        var areReady = answers.All(answer => answer.IsOpen && (answer.CanKeepOrder || !keepsOrder));
-        return areReady ? Next.Epoch : Next.Run;
+        return answers.All(answer => answer.IsOpen) ? Next.Epoch : Next.Run;
     }
 
     /// <summary>

@@ -377,7 +377,7 @@ internal sealed class StreamMember(
         {
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
-                made = await StoreAsync(attempt, ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
+                made = await StoreAsync(ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -390,7 +390,7 @@ internal sealed class StreamMember(
         return made;
     }
 
-    private async Task<EpochReport> StoreAsync(Attempt attempt, SealedEpoch ended, EpochEnd end, EpochReport reading)
+    private async Task<EpochReport> StoreAsync(SealedEpoch ended, EpochEnd end, EpochReport reading)
     {
         string? state = null;
         string? results = null;
@@ -399,7 +399,7 @@ internal sealed class StreamMember(
             state = $"{end.Document}{StreamRecord.StateEnding}";
             var content = StoredSections.Write(code.StateSlots.Zip(ended.States).Concat(ended.StateStamps));
             Array.Fill(ended.States, []);
-            var inPieces = _hasTables || (attempt.Share.KeepsOrder && code.NodeOf(1) is SqlNode);
+            var inPieces = _hasTables || code.NodeOf(1) is SqlNode;
             await (inPieces ? documents.WriteInPiecesAsync(state, content) : documents.WriteAsync(state, content)).ConfigureAwait(false);
         }
 
@@ -415,9 +415,7 @@ internal sealed class StreamMember(
             State = state,
             IsWhole = ended.IsWhole,
             Results = results,
-            Events = ended.Events,
             SourceEvents = ended.SourceEvents,
-            Late = ended.Counts.Late,
             Counts = ended.Counts with
             {
                 LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null,

@@ -19,4 +19,7 @@ internal partial class StreamRules
 
     /// <summary>Whether views hide uncommitted changes.</summary>
     public virtual bool ViewsCommitted => true;
+
+    /// <summary>Whether a run gives items stamps where they could lose their order.</summary>
+    public virtual bool UsesStamps(long run) => true;
 }

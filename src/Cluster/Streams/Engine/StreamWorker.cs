@@ -108,7 +108,7 @@ internal sealed class StreamWorker
         for (var task = 1; task < code.Tasks; task++)
         {
             (states[task - 1] as OperatorState)?.Start(_flows[task]);
-            if (share.KeepsOrder && OrderPlan.NeedsInbox(code, task, share.Silos.Length))
+            if (_rules.UsesStamps(share.Run) && OrderPlan.NeedsInbox(code, task, share.Silos.Length))
                 _inboxes[task] = new OrderedInbox((IOperatorNode)code.NodeOf(task), clock);
         }
     }
@@ -329,10 +329,8 @@ internal sealed class StreamWorker
     {
         if (States[task - 1] is not OperatorState own || _flows[task].Stamper is null)
             States[task - 1].Add(block);
-        else if (stamps is null)
-            throw new InvalidOperationException("A silo of an earlier release has sent events without stamps. The stream needs a new run.");
         else if (_inboxes[task] is { } inbox)
-            inbox.Add(block, stamps);
+            inbox.Add(block, stamps!);
         else
             own.Add(block, stamps);
     }

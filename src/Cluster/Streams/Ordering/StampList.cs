@@ -3,8 +3,8 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
-/// Reads the stamps of a block's records. They travel and are stored beside the block, so release 0.3.0 can read the block itself. An entry
-/// is the offset of its record, which only an <see cref="OrderedInbox"/> needs, and the stamp after its length.
+/// Reads the stamps of a block's records. They travel and are stored beside the block. An entry is the offset of its record, which only an
+/// <see cref="OrderedInbox"/> needs, and the stamp after its length.
 /// </summary>
 internal sealed class StampList(byte[] bytes)
 {

@@ -49,7 +49,7 @@ internal sealed class StreamCode
     /// <summary>For events as text. The options keep the user's types loaded, so each pipeline has its own.</summary>
     public JsonSerializerOptions Json { get; } = EventJson.Create();
 
-    /// <summary>Whether the stream keeps or copies whole tables, which no stream of version 0.3 does.</summary>
+    /// <summary>Whether the stream keeps or copies whole tables.</summary>
     public bool HasTables => _nodes.Exists(node => node is RowQueryNode or IChangingRowsNode or IOutputNode { Sink: MirrorOutput });
 
     public bool HasDeadLetters => Outputs.Any(output => output.TakesDeadLetters);

@@ -38,7 +38,8 @@ internal sealed class StreamFlow : Flow
         : this(code, task, null, policy)
     {
         Run = run!;
-        Stamper = run is { Share.KeepsOrder: true } && OrderPlan.UsesStamps(code, task) ? new Stamper(this, task, run.Share) : null;
+        if (run?.Rules.UsesStamps(run.Share.Run) == true && OrderPlan.UsesStamps(code, task))
+            Stamper = new Stamper(this, task, run.Share);
 
         // A window join sorts a key's events by position, so those of a new run must follow the stored ones.
         Positions = (ulong)(run?.Share.Epoch ?? 0) << 32;

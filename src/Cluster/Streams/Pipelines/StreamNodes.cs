@@ -71,7 +71,6 @@ internal static class StreamNames
             ["events"] = typeof(EventNode<,>),
             ["sql"] = typeof(SqlNode),
             ["rowQuery"] = typeof(RowQueryNode),
-            ["timedRowQuery"] = typeof(TimedRowQueryNode),
             ["rowView"] = typeof(RowViewNode),
             ["liveRows"] = typeof(LiveRowsNode<>),
             ["changingJoin"] = typeof(ChangingJoinNode<,,,>),

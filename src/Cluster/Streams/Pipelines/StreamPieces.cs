@@ -28,18 +28,6 @@ internal static class StreamPieces
             .Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
     ];
 
-    /// <summary>
-    /// Compatibility(0.3.0): Adds what versions up to 0.3 left out of a plan's pieces. The code must be that of the plan.
-    /// </summary>
-    public static StreamPlan Describe(StreamPlan plan, StreamCode code) => plan.IsDescribed() ? plan : plan with
-    {
-        Pieces =
-        [
-            .. plan.Pieces.Zip(
-                Of(code), (piece, own) => piece with { Name = own.Name, Shapes = own.Shapes, Frame = own.Frame, KeyCode = own.KeyCode }),
-        ],
-    };
-
     /// <summary>The display name of a source, a sink or a stateful operator.</summary>
     public static string TitleOf(Node node) => node is IGatheringNode
         ? StateOf(node).Title + (node.Parts.StateName is { } name ? $" named {name}" : "")

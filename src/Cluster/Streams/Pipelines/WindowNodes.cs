@@ -113,8 +113,6 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
 
     public override bool Sums => false;
 
-    public override bool IsExtended => _any.IsExtended;
-
     public override Type KeyType => typeof(TKey);
 
     public override void Feed(Flow flow, MapOutput output) => Within((StreamFlow)flow).Feed(flow, output);

@@ -78,14 +78,13 @@ internal sealed class PlanChange
             ? piece with
             {
                 Slot = old.Slot,
-                Form = piece.Kind == PieceKind.State ? StoredTypes.FormOf(old, piece) : piece.Form,
+                Layouts = piece.Kind == PieceKind.State ? StoredTypes.CarriedLayouts(old, piece) : null,
                 EarlierShapes = piece.Kind == PieceKind.Source && !StoredTypes.AreSame(old, piece)
                     ? $"{old.EarlierShapes}{old.Shapes}\n"
                     : old.EarlierShapes,
             }
             : piece with { Slot = RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue) });
         var plan = _next with { Life = _before.Life, Format = _before.Format, Documents = _before.Documents, Pieces = [.. pieces] };
-        plan = Array.Exists(plan.Pieces, piece => StoredTypes.LayoutsOf(piece) is not null) ? plan.Guarded() : plan;
         if (!_before.IsDescribed() && _next.Of(PieceKind.State).Where(_continued.ContainsKey).Any(StoredTypes.HasEnum))
         {
             plan = plan with

@@ -8,12 +8,6 @@ namespace Cluster.Streams.Protocol;
 /// <summary>Stores and compares the shapes of a piece's types, each under its <see cref="StoredType.Role"/>.</summary>
 internal static class StoredTypes
 {
-    /// <summary>
-    /// Begins the form of a piece whose state has an earlier build's layout. Compatibility(0.3.0): An older silo drops fields that it does
-    /// not know when it rewrites a plan. It keeps the form, and matches no other build with this one.
-    /// </summary>
-    private const string LayoutMark = "layout ";
-
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
 
     public static string Write(IEnumerable<StoredType> types) => Write(types.ToDictionary(type => type.Role, type => type.Describe()));
@@ -22,8 +16,7 @@ internal static class StoredTypes
         text is null ? [] : JsonSerializer.Deserialize<Dictionary<string, TypeShape>>(text, Compact)!;
 
     /// <summary>The layouts of a piece's state, or null if it is stored as its build's types are.</summary>
-    public static Dictionary<string, TypeShape>? LayoutsOf(StreamPiece piece) =>
-        piece.Form.StartsWith(LayoutMark, StringComparison.Ordinal) ? Read(piece.Form[LayoutMark.Length..]) : null;
+    public static Dictionary<string, TypeShape>? LayoutsOf(StreamPiece piece) => piece.Layouts is null ? null : Read(piece.Layouts);
 
     public static bool HasEnum(StreamPiece piece) =>
         Read(piece.Shapes).Values.Any(shape => shape.Parts.Any(part => part.Values is not null));
@@ -33,7 +26,7 @@ internal static class StoredTypes
         Compare(Read(old.Shapes), next).Values.All(change => (change.Difference ?? change.Carried) is null);
 
     /// <summary>Why a piece cannot read what another has stored, or null if it can.</summary>
-    public static string? Difference(StreamPiece old, StreamPiece next) => Compare(LayoutsOf(old) ?? Read(old.Shapes), next)
+    public static string? Difference(StreamPiece old, StreamPiece next) => Compare(Read(old.Layouts ?? old.Shapes), next)
         .Select(role => role.Value switch
         {
             { Difference: { } difference } => $"in its {role.Key}, {difference}",
@@ -43,11 +36,11 @@ internal static class StoredTypes
         })
         .FirstOrDefault(difference => difference is not null);
 
-    /// <summary>The form with which an operator continues the state of another.</summary>
-    public static string FormOf(StreamPiece old, StreamPiece next)
+    /// <summary>The <see cref="StreamPiece.Layouts"/> with which an operator continues the state of another.</summary>
+    public static string? CarriedLayouts(StreamPiece old, StreamPiece next)
     {
-        var changes = Compare(LayoutsOf(old) ?? Read(old.Shapes), next);
-        return changes.Values.All(change => change.Carried is null) ? next.Form : LayoutMark + Write(Read(next.Shapes).ToDictionary(
+        var changes = Compare(Read(old.Layouts ?? old.Shapes), next);
+        return changes.Values.All(change => change.Carried is null) ? null : Write(Read(next.Shapes).ToDictionary(
             role => role.Key, role => changes.TryGetValue(role.Key, out var change) ? RowShapes.LayoutOf(change) : role.Value));
     }
 

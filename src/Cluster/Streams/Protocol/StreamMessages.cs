@@ -93,14 +93,7 @@ internal sealed record StreamShare
 
     /// <inheritdoc cref="StreamRecord.Skipped"/>
     [Id(11)]
-    public string[]? Skipped { get; init; }
-
-    /// <summary>
-    /// Compatibility(0.3.0): False while an older silo takes part. Otherwise items get stamps where they could lose their order, and a SQL
-    /// stream may spread its state and store it in pieces.
-    /// </summary>
-    [Id(20)]
-    public bool KeepsOrder { get; init; }
+    public string[] Skipped { get; init; } = [];
 
     public Watermarks Watermarks => new(Watermark, SlotWatermarks);
 }
@@ -130,12 +123,7 @@ internal sealed record EpochEnd(
 /// <param name="IsOpen">Whether the silo has joined the run.</param>
 /// <param name="Error">The reason why the pipeline cannot run on the silo, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ShareAnswer")]
-internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null)
-{
-    /// <summary>Whether the silo knows <see cref="StreamShare.KeepsOrder"/>.</summary>
-    [Id(2)]
-    public bool CanKeepOrder { get; init; }
-}
+internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null);
 
 /// <summary>A silo's confirmation that it has written its part of an epoch to the shared storage.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochReport")]
@@ -166,13 +154,9 @@ internal sealed record EpochReport
     [Id(6)]
     public required SiloClock Clock { get; init; }
 
-    /// <summary>How many events were read.</summary>
-    [Id(7)]
-    public long Events { get; init; }
-
-    /// <summary>How many of them came too late for all their windows.</summary>
-    [Id(8)]
-    public long Late { get; init; }
+    /// <summary>How many events were read from each source.</summary>
+    [Id(21)]
+    public long[] SourceEvents { get; init; } = [];
 
     /// <summary>The reason why the pipeline failed on the silo. If set, the epoch cannot be committed.</summary>
     [Id(9)]
@@ -193,7 +177,7 @@ internal sealed record EpochReport
     [Id(13)]
     public Dictionary<int, SiloClock>? Clocks { get; init; }
 
-    /// <summary>The events that contributed to no result. Compatibility(0.2.0): Earlier releases report only <see cref="Late"/>.</summary>
+    /// <summary>The events that contributed to no result.</summary>
     [Id(14)]
     public EventCounts Counts { get; init; }
 
@@ -205,13 +189,11 @@ internal sealed record EpochReport
     [Id(16)]
     public string? Silence { get; init; }
 
-    /// <summary>
-    /// The event time at which the input of <see cref="Silence"/> has stopped. Compatibility(0.2.0): Null from earlier releases.
-    /// </summary>
+    /// <summary>The event time at which the input of <see cref="Silence"/> has stopped.</summary>
     [Id(22)]
     public long? SilentClock { get; init; }
 
-    /// <summary>By the silo's clock, when it had the epoch's markers of all silos. Compatibility(0.3.0): 0 from earlier releases.</summary>
+    /// <summary>By the silo's clock, when it had the epoch's markers of all silos.</summary>
     [Id(30)]
     public long EndedAt { get; init; }
 
@@ -219,9 +201,7 @@ internal sealed record EpochReport
     [Id(20)]
     public int[]? Loading { get; init; }
 
-    /// <summary><see cref="Events"/> by source. Compatibility(0.2.0): Null from earlier releases.</summary>
-    [Id(21)]
-    public long[]? SourceEvents { get; init; }
+    public long Events => SourceEvents.Sum();
 
     /// <summary>Whether the epoch has nothing to store.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;

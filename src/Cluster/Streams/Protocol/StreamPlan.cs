@@ -7,9 +7,6 @@ namespace Cluster.Streams.Protocol;
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
 internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly)
 {
-    private const string Root = "\"Root\":{\"Operator\":\"outputs\"";
-    private const string GuardedRoot = "\"Root\":{\"Operator\":\"outputs of version 0.4\"";
-
     /// <summary>The sources, stateful operators, sinks and views. Pieces of the same kind are in pipeline order.</summary>
     [Id(3)]
     public StreamPiece[] Pieces { get; init; } = [];
@@ -22,9 +19,7 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(5)]
     public Guid Revision { get; init; }
 
-    /// <summary>
-    /// Compatibility(0.2.0): The version of the defaults that the stream was created with: 0 if it predates this property, otherwise 1.
-    /// </summary>
+    /// <summary>The version of the defaults that the stream was created with: 0 if 0.2.0 created it, otherwise 1.</summary>
     [Id(6)]
     public int Format { get; init; }
 
@@ -49,17 +44,9 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     public TimeSpan? Interval { get; init; }
 
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
-    public bool IsSameBuild(StreamPlan other) => Unguarded() == other.Unguarded() && Assembly == other.Assembly;
+    public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;
 
-    /// <summary>
-    /// Compatibility(0.3.0): Renames the root operator so that older silos reject the plan. They would ignore its state layouts.
-    /// </summary>
-    public StreamPlan Guarded() => this with { Pipeline = Pipeline.Replace(Root, GuardedRoot, StringComparison.Ordinal) };
-
-    /// <summary>The pipeline as its build wrote it.</summary>
-    public string Unguarded() => Pipeline.Replace(GuardedRoot, Root, StringComparison.Ordinal);
-
-    /// <summary>Compatibility(0.3.0): Whether the pieces describe their types, which those of versions up to 0.3 do not.</summary>
+    /// <summary>Whether the pieces describe their types. Those that 0.3.0 stored do not, until a silo can load their build.</summary>
     public bool IsDescribed() => Array.Exists(Pieces, piece => piece.Shapes is not null);
 
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
@@ -79,7 +66,7 @@ internal enum PieceKind
 /// <summary>A piece of a stream, described so that another build can be compared with it.</summary>
 /// <param name="Kind">The kind of piece.</param>
 /// <param name="Title">The display name.</param>
-/// <param name="Form">A hash of the piece's storage format, or the layouts of its state. See <see cref="StoredTypes"/>.</param>
+/// <param name="Form">A hash of the piece's storage format.</param>
 /// <param name="Detail">A hash of the other inputs to its content: an operator's upstream functions, or a sink's row type.</param>
 /// <param name="Slot">The number that its data is stored under.</param>
 /// <param name="Name">The name of a view, a pushed input or an operator; otherwise null.</param>
@@ -118,4 +105,8 @@ internal sealed record StreamPiece(
     /// <summary>For a pushed input, the <see cref="Shapes"/> that upgrades have replaced, each on a line.</summary>
     [Id(11)]
     public string? EarlierShapes { get; init; }
+
+    /// <summary>For an operator, the layouts of its state if they are those of an earlier build. See <see cref="StoredTypes"/>.</summary>
+    [Id(12)]
+    public string? Layouts { get; init; }
 }

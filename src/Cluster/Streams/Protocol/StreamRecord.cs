@@ -77,9 +77,7 @@ internal sealed record StreamRecord
 
     public long Late { get; init; }
 
-    /// <summary>
-    /// The events that contributed to no result. Compatibility(0.2.0): <see cref="Late"/> also includes the counts of earlier releases.
-    /// </summary>
+    /// <summary>The events that contributed to no result. Release 0.2.0 stored only <see cref="Late"/>, which may be larger.</summary>
     public EventCounts Counts { get; init; }
 
     /// <summary>The documents that this record references.</summary>
@@ -123,7 +121,7 @@ internal sealed record StreamRecord
             State = [.. reports.Select((report, i) => StateOf(i, owners, report))],
             Results = [.. reports.Select(report => report.Results).OfType<string>()],
             Events = Events + reports.Sum(report => report.Events),
-            Late = Late + reports.Sum(report => report.Late),
+            Late = Late + reports.Sum(report => report.Counts.Late),
             Counts = reports.Aggregate(Counts, (counts, report) => counts + report.Counts),
             Refused = [],
             HasLetters = reports.Any(report => report.Counts.SetAside > 0),

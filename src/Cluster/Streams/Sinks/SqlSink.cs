@@ -11,7 +11,7 @@ internal enum SqlSinkKind
     Kafka,
     Postgres,
 
-    /// <summary>Compatibility(0.3.0): A kind of its own, because version 0.3 would ignore the keys of a table.</summary>
+    /// <summary>A table whose rows are replaced and deleted by their keys.</summary>
     KeyedTable,
 }
 

@@ -28,9 +28,7 @@ internal enum SegmentKind : byte
 /// <summary>An immutable part of a SQL stream's state.</summary>
 internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0, long Time = long.MaxValue)
 {
-    /// <summary>
-    /// Compatibility(0.3.0): An out-of-range segment number, so that an older silo fails instead of mistaking a share for the whole state.
-    /// </summary>
+    /// <summary>The number that <see cref="Spread"/> is stored as. No other segment has it.</summary>
     private const int SpreadNumber = 1 << 24;
 
     /// <summary>Marks a state that has only some of the keys.</summary>

@@ -62,7 +62,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     private long PartialBytes => _state.Where(segment => segment.Kind == SegmentKind.Partial).Sum(segment => (long)segment.Bytes.Length);
 
-    /// <summary>Compatibility(0.3.0): The error for a spread state whose plan has lost the steps that merge the silos' rows.</summary>
+    /// <summary>The error for a spread state whose stored plan has lost the steps that merge the silos' rows.</summary>
     public static ClusterException PlanCannotSpread(string stream) => new(
         $"A silo of version 0.3 refreshed the stream {stream} while its state was spread over the silos. "
         + "Start it once on a single silo, or drop it and create it again.");
@@ -104,16 +104,9 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
         var (run, share) = (flow.Run, flow.Run.Share);
         (run.Sql, Exchange) = (this, new SqlExchange(share.Index, share.Silos.Length, share.Owners[SqlNode.Group], run.Wake));
         (_flow, _isHome, _closed) = (flow, Exchange.Home == share.Index, share.Watermarks.Of(flow.Code.StateSlots[0]));
-        _canSpread = share is { KeepsOrder: true, Silos.Length: > 1 }
-            && run.Services!.GetRequiredService<ISqlMerger>().CanSpread(node.Settings);
+        _canSpread = share.Silos.Length > 1 && run.Services!.GetRequiredService<ISqlMerger>().CanSpread(node.Settings);
         if (IsSpread && !_canSpread)
-        {
-            // Compatibility(0.3.0): An older silo cannot run a spread state, and may have rewritten its plan.
-            throw share.KeepsOrder
-                ? PlanCannotSpread(node.Settings.Stream)
-                : new ClusterException($"The state of the stream {node.Settings.Stream} is spread over the silos, which version 0.3 "
-                    + $"does not support. Upgrade all silos, then run ALTER STREAM {node.Settings.Stream} START.");
-        }
+            throw PlanCannotSpread(node.Settings.Stream);
     }
 
     public bool Keeps(int bytes)

@@ -193,13 +193,11 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public void Plan_ThatReadsAnAssignableField_IsClosedToOlderSilos_AndNamesOnlyItsOwnFields()
+    public void Plan_ThatReadsAnAssignableField_NamesOnlyItsOwnFields()
     {
         var plan = new PlanWriter().WriteFunctions((int n) => n + Offset);
         var foreign = plan.Statics![0] with { Declaring = new("System.Environment, System.Private.CoreLib", null, 0, null) };
 
-        Assert.Equal(PlanNames.OfVersion5, plan.Root.Operator);
-        Assert.Equal("", new PlanWriter().WriteFunctions((int n) => Constructs.Lines[n]).Root.Operator);
         Assert.Contains("does not belong", StaticFields.Restore(plan with { Statics = [foreign] }, [GetType().Assembly]));
     }
 

@@ -36,13 +36,7 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     public async Task Pipeline_RepeatedWithOtherPaths_IsRefused()
     {
         var plan = new PlanWriter().Write(cluster.Data.ReadText(_folder.Write("first.txt", "a")).Node);
-        var options = new MapReduceOptions
-        {
-            Paths = [_folder.Write("other.txt", "b")],
-            Mapper = PipelinePlan.Name,
-            Reducer = PipelinePlan.Name,
-            Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = plan.Write() },
-        };
+        var options = PipelineOptions.Of(plan) with { Paths = new[] { _folder.Write("other.txt", "b") } };
 
         var job = await cluster.Data.StartAsync(options, Token);
 
@@ -73,21 +67,6 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
             "Ask for all aggregates first",
             (await Assert.ThrowsAsync<JobFailedException>(() => counts.ToListAsync(Token))).Message,
             StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void Plan_KeepsAReleasedOperatorName_OnlyIfReleasedSilosCanRunIt()
-    {
-        var rows = cluster.Data.ReadJson<Row>(_folder.Path);
-        var groups = rows.GroupBy(row => row.Key);
-
-        Assert.Equal("order", NameOf(rows.OrderBy(row => row.Id)));
-        Assert.Equal("group", NameOf(groups.Select(g => (g.Key, g.Max(row => row.Count), g.Sum(row => row.Id), g.Average(_ => 1f)))));
-        Assert.Equal("order of version 0.3", NameOf(rows.OrderBy(row => row.Id).ThenBy(row => row.Key).Take(1)));
-        Assert.Equal("group of version 0.3", NameOf(groups.Select(g => g.Sum(row => row.Count))));
-        Assert.Equal("group of version 0.3", NameOf(groups.Select(g => LastOf(g).Id)));
-
-        static string NameOf<T>(Dataset<T> items) => new PlanWriter().Write(items.Node).Root.Operator;
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public void Plan_WithTimesInAKey_IsUnknownToReleasedSilos()
+    public void Plan_WithTimesInAKey_IgnoresTheirKinds()
     {
         var sales = cluster.Data.ReadJson<Sale>(_folder.Path);
         Node[] byTime =
@@ -56,10 +56,10 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
             sales.GroupBy(sale => sale.Day).Select(g => g.Count()).Node, sales.Join(sales, one => one, other => other, (_, _) => 1).Node,
         ];
 
-        Assert.All(byTime, node => Assert.EndsWith(PlanNames.Extended, NameOf(node), StringComparison.Ordinal));
-        Assert.Equal("distinct", NameOf(sales.Select(sale => (sale.Id, new DateTimeOffset(sale.Day))).Distinct().Node));
+        Assert.All(byTime, node => Assert.True(IgnoresKinds(node)));
+        Assert.False(IgnoresKinds(sales.Select(sale => (sale.Id, new DateTimeOffset(sale.Day))).Distinct().Node));
 
-        static string NameOf(Node node) => new PlanWriter { IgnoresKinds = true }.Write(node).Root.Operator;
+        static bool IgnoresKinds(Node node) => new PlanWriter { IgnoresKinds = true }.Write(node).Root.IgnoresKinds;
     }
 
     private static DateTime Day(int day, DateTimeKind kind) => new(2026, 3, day, 0, 0, 0, kind);

@@ -155,27 +155,6 @@ public sealed class UploadTests : IDisposable
         Assert.Contains(refusal, (await Assert.ThrowsAsync<JobCodeException>(() => uploads.FetchAsync(build))).Message);
     }
 
-    [LongTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_OfASiloWithoutTheUploadGrain_UsesTheFolder(bool withCurrentSilo)
-    {
-        await using var cluster = new EmbeddedCluster();
-        Dictionary<string, string?> settings = new() { [Folder] = AppContext.BaseDirectory };
-        var old = await cluster.StartSiloAsync(
-            "old", silo => silo.Services.PostConfigure<GrainTypeOptions>(types => types.Classes.Remove(typeof(UploadGrain))), settings);
-        if (withCurrentSilo)
-            await KnowEachOtherAsync(old, await cluster.StartSiloAsync("new", settings: settings));
-        var client = await cluster.StartClientAsync();
-
-        Assert.Equal(["TEA"], await ShoutAsync(client));
-
-        var job = client.Data.Get(Assert.Single(await client.Data.ListAsync(cancellationToken: Token)).Id);
-        Assert.Equal("Cluster.Tests.dll", ((MapReduceOptions)await job.GetOptionsAsync(Token)).Assembly);
-        Assert.Equal(
-            Builds.OldSilos, (await Assert.ThrowsAnyAsync<ClusterException>(() => client.Data.UploadAsync(OwnJob, Token))).Message);
-    }
-
     [LongFact]
     public async Task Upload_UnderAccessRules_IsForDevelopers()
     {

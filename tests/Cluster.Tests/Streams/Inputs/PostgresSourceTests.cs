@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Numerics;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
@@ -256,13 +255,13 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
     }
 
     [LongFact]
-    public async Task Position_IsANumberForOlderSilos_AndTheirsGoOn()
+    public async Task Position_ThatIsOnlyAKey_GoesOn()
     {
         await ExecuteAsync(Serial + Three + "CREATE USER reader; GRANT USAGE ON SCHEMA public TO reader; GRANT SELECT ON t TO reader");
         var reader = await OpenAsync<Row>("2", As("reader"));
 
         Assert.Equal([3], await ReadAsync(reader));
-        Assert.Equal(3, long.Parse(reader.Position, CultureInfo.InvariantCulture));
+        Assert.Empty(await ReadAsync(await OpenAsync<Row>(reader.Position, As("reader"))));
     }
 
     [LongFact]

@@ -23,11 +23,11 @@ internal sealed class SourceFolder : IDisposable
 
     public CollectedLog Log { get; } = new();
 
-    /// <summary>A position with only the fields that release 3ca0306 writes.</summary>
+    /// <summary>A position with only the fields that 0.2.0 stored.</summary>
     public static string AsOldRelease(string position)
     {
         string[] known = ["Path", "Key", "At", "Taken", "Seen", "Start", "End", "IsCut"];
-        return new JsonArray([.. JsonNode.Parse(position)!.AsArray().Select(
+        return new JsonArray([.. JsonNode.Parse(position)!["Files"]!.AsArray().Select(
             file => new JsonObject(known.Select(name => KeyValuePair.Create(name, file![name]?.DeepClone()))))]).ToJsonString();
     }
 

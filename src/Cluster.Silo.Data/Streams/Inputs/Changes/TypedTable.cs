@@ -17,7 +17,7 @@ internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> conve
     private readonly RecordShape _shape = RecordShape.Of(typeof(TRecord));
     private RowMaker<TRecord> _maker = null!;
 
-    /// <summary>Compatibility(0.3.0): With basic readers alone, this is the hash that release 0.3.0 stored.</summary>
+    /// <summary>Positions store this hash. With basic readers alone, it must equal the one that 0.3.0 stored.</summary>
     public override string Form => ReplicatedTable.Hash(_shape.Members.Zip(_maker.Readers)
         .OrderBy(pair => pair.First.Name, StringComparer.Ordinal).Select(pair => pair.Second)
         .SelectMany(reader =>

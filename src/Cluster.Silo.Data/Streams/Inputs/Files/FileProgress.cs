@@ -1,8 +1,20 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Silo.Migrations;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
-/// <summary>How far a file has been read. Older silos drop the properties that they do not know.</summary>
+/// <summary>How far the files of a part have been read. It is stored as JSON.</summary>
+/// <param name="Files">The files.</param>
+/// <param name="UntrackedUntil">A log's generations up to this time, in UTC ticks, may have been read without being listed here.</param>
+internal sealed record FilesPosition(FileProgress[] Files, long UntrackedUntil)
+{
+    public static FilesPosition Parse(string? text) => text is null
+        ? new([], 0)
+        : JsonSerializer.Deserialize<FilesPosition>(FilePositionMigration.Apply(text, TimeProvider.System.GetUtcNow()))!;
+}
+
+/// <summary>How far a file has been read.</summary>
 /// <param name="Path">The file's last known path.</param>
 /// <param name="Key">The file's identity.</param>
 internal sealed record FileProgress(string Path, FileKey Key)
@@ -27,12 +39,6 @@ internal sealed record FileProgress(string Path, FileKey Key)
 
     /// <summary>The number of line feeds before <see cref="At"/>; null if they have not been counted.</summary>
     public long? Lines { get; init; }
-
-    /// <summary>
-    /// Compatibility(0.2.0): When the part was last taken over from an older silo, in UTC ticks, or 0. Null if such a silo wrote the
-    /// position.
-    /// </summary>
-    public long? TakenOver { get; init; }
 
     /// <summary>Whether the last read ended before the end of the file.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

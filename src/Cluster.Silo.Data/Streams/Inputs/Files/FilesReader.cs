@@ -12,19 +12,12 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     /// <summary>The maximum number of missing files to remember. They may reappear, for example after a network folder's outage.</summary>
     private const int MaxGone = 32;
 
-    /// <summary>Positions without files. Compatibility(0.2.0): Older silos write the first, and read the second as the same.</summary>
-    private const string OlderEmpty = "[]", Empty = "[ ]";
-
     private readonly FoundFiles _files;
     private readonly string _part;
     private readonly Func<FileProgress, TrackedFile<T>> _track;
     private readonly List<TrackedFile<T>> _tracked;
     private readonly List<(RecordPlaces Places, int From, int Count)> _given = [];
-
-    /// <summary>
-    /// Compatibility(0.2.0): Older silos drop a log whose copy they cannot find, so a generation from before this time may have been read.
-    /// </summary>
-    private readonly long _takenOver;
+    private readonly long _untrackedUntil;
     private ILookup<string?, FoundFile>? _found;
     private (FileProgress[] Files, string Text)? _position;
     private TrackedFile<T>? _stopped;
@@ -35,10 +28,8 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     public FilesReader(FoundFiles files, string part, string? position, Func<FileProgress, TrackedFile<T>> track)
     {
         (_files, _part, _track) = (files, part, track);
-        var stored = JsonSerializer.Deserialize<List<FileProgress>>(position ?? Empty)!;
-        _tracked = stored.ConvertAll(progress => track(progress));
-        _takenOver = (stored.Count > 0 ? stored[0].TakenOver : position == OlderEmpty ? null : 0)
-            ?? TimeProvider.System.GetUtcNow().UtcTicks;
+        (var stored, _untrackedUntil) = FilesPosition.Parse(position);
+        _tracked = [.. stored.Select(track)];
     }
 
     public string Position
@@ -48,11 +39,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             // Cache the string, because the stream gets every part's position after each read, and most have not changed.
             var files = _tracked.Select(file => file.Progress).ToArray();
             if (_position?.Files.SequenceEqual(files) != true)
-            {
-                _position = (files, files.Length > 0
-                    ? JsonSerializer.Serialize(files.Select(file => file with { TakenOver = _takenOver }))
-                    : _takenOver > 0 ? OlderEmpty : Empty);
-            }
+                _position = (files, JsonSerializer.Serialize(new FilesPosition(files, _untrackedUntil)));
 
             return _position.Value.Text;
         }
@@ -170,7 +157,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         if (_tracked.Exists(known => WasRotatedTo(known, found.Path)))
             return;
 
-        if (found.IsUnnamed && found.Modified.Ticks <= _takenOver)
+        if (found.IsUnnamed && found.Modified.Ticks <= _untrackedUntil)
         {
             _files.Warn($"The file {found.Path} is left out: it was rotated under an older release, which may have read it.");
             return;

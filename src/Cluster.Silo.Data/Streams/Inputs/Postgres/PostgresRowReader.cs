@@ -31,7 +31,7 @@ internal sealed class PostgresRowReader<T>(
     private long? _waitingSince;
     private long? _lastRows;
 
-    public string Position => _at.ToString();
+    public string Position => _at.Write();
 
     public string Title => table.Quoted;
 

@@ -16,7 +16,7 @@ namespace Cluster.Silo.Streams.Inputs.Postgres;
 /// <param name="Selected">The expression that a query selects.</param>
 /// <param name="Target">The .NET type.</param>
 /// <param name="Convert">Converts what the driver gives for the expression, except for NULL.</param>
-/// <param name="IsBasic">Compatibility(0.3.0): Whether release 0.3.0 accepted the same values.</param>
+/// <param name="IsBasic">Whether 0.3.0 accepted the same values, so that a row that it skipped would still not fit.</param>
 internal sealed record ValueReader(string Selected, Type Target, Func<object, object?> Convert, bool IsBasic = false)
 {
     /// <summary>The fields of the JSON inside the value, and which of them are required. They decide whether a row fits.</summary>

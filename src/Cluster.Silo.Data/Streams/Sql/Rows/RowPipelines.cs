@@ -25,8 +25,7 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         string name, RowQuery query, StreamSink<string>? sink, StreamSink<DeadLetter>? deadLetters, TimeSpan? keep, CancellationToken stop)
     {
         var plan = query.Plan with { Copies = query.Copies.ToDictionary(copy => copy.Name, _ => $"{Guid.NewGuid():N}.table") };
-        var parts = new NodeParts(query.Inputs, [], JsonSerializer.Serialize(new RowQuerySettings(name, plan, keep)));
-        var rows = plan.ReadsClock ? new TimedRowQueryNode(parts) : new RowQueryNode(parts);
+        var rows = new RowQueryNode(new NodeParts(query.Inputs, [], JsonSerializer.Serialize(new RowQuerySettings(name, plan, keep))));
         var stream = SqlPipelines.PlanOf(name, rows, new RowViewNode(new NodeParts([rows], [])), sink, deadLetters);
         foreach (var copy in query.Copies)
             await services.Documents(name, stop).WriteAsync(plan.Copies[copy.Name], copy.Rows);

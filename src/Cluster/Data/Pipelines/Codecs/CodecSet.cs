@@ -22,7 +22,7 @@ internal sealed class CodecSet(bool forKeys)
 
     /// <summary>
     /// A key codec that agrees with <c>Equals</c>: it ignores the kinds of times, which it reads as UTC, and rejects types with their own
-    /// equality. Compatibility(0.4.0): Released operators cannot use it, because their stored keys and older silos include the kind.
+    /// equality. Groups, counts and window joins cannot use it, because their stored keys include the kind.
     /// </summary>
     public static Codec<T> ForEquality<T>(TypeShape? layout = null) => new CodecSet(forKeys: true) { FollowsEquals = true }.Get<T>(layout);
 

@@ -10,11 +10,6 @@ internal sealed class FunctionChecks
     /// <summary>The first call that depends on the program's culture, or null.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>
-    /// Compatibility(0.4.0): Whether a function asks for an aggregate that older silos lack. They would silently lose the items.
-    /// </summary>
-    public bool HasNewAggregates { get; private set; }
-
     /// <summary>Checks the functions of one operator, and the types of its items.</summary>
     /// <param name="functions">The functions.</param>
     /// <param name="types">The types.</param>
@@ -48,7 +43,6 @@ internal sealed class FunctionChecks
         foreach (var aggregate in uses.Methods.Values.SelectMany(steps => steps).Select(step => step.Operand).OfType<MethodInfo>()
             .Where(called => GroupCalls.IsGroup(called.DeclaringType)))
         {
-            HasNewAggregates |= aggregate.Name is nameof(Group<,>.Aggregate) or nameof(Group<,>.CountDistinct);
             if (aggregate is { IsGenericMethod: true, Name: not nameof(Group<,>.Aggregate) })
                 KeyRules.ThrowIfOwn(aggregate.GetGenericArguments()[0], isSorted: aggregate.Name != nameof(Group<,>.CountDistinct));
         }

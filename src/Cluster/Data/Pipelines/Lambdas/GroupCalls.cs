@@ -5,18 +5,6 @@ namespace Cluster.Data.Pipelines;
 /// <summary>Inspects a function's IL for the aggregates that it calls on its group.</summary>
 internal static class GroupCalls
 {
-    /// <summary>
-    /// Compatibility(0.2.0): Whether a function may call an aggregate that version 0.2 lacks. A silo of that version would mistake the
-    /// missing method for a harmless failure on a single item, and lose the item. A function that passes its group to a delegate or a
-    /// virtual method may.
-    /// </summary>
-    public static bool MayBeNew(Delegate selector) => CallsOf(selector).Any(called => IsGroup(called.DeclaringType)
-        ? IsPick(called) || IsNullableAggregate(called)
-        : called.IsVirtual && TakesGroup(called));
-
-    private static bool IsNullableAggregate(MethodInfo called) =>
-        !called.IsGenericMethod && !called.IsSpecialName && Nullable.GetUnderlyingType(called.ReturnType) is not null;
-
     /// <exception cref="NotSupportedException">The function picks an item of its group.</exception>
     public static void ThrowIfPicks(Delegate selector)
     {

@@ -11,19 +11,16 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     /// <summary>How the result file is written, by a name of <see cref="ItemFormats"/>; null when the items go to the program.</summary>
     public string? Format { get; init; }
 
-    /// <summary>Whether a CSV result keeps text from becoming a formula.</summary>
+    /// <summary>Whether the silos run the word count's mapper in place of the first stage.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool EscapeFormulas { get; init; }
+    public bool CountsWords { get; init; }
 
     /// <summary>The static fields that the functions use, or null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PlanStatic>? Statics { get; init; }
 
-    /// <summary>The setting of a job that holds its pipeline.</summary>
+    /// <summary>Makes <see cref="JobOptionsValidation"/> accept the paths of tables.</summary>
     public const string Setting = "cluster.pipeline";
-
-    /// <summary>The placeholder for the mapper and reducer names of a pipeline job.</summary>
-    public const string Name = "Pipeline";
 
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
@@ -49,17 +46,13 @@ internal sealed record PlanNode(
     /// <summary>The name that identifies a stream operator's state across builds, or null.</summary>
     public string? StateName { get; init; }
 
-    /// <summary>The operator without <see cref="PlanNames.Extended"/> and <see cref="PlanNames.OfVersion5"/>.</summary>
-    [JsonIgnore]
-    public string Name =>
-        Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal).Replace(PlanNames.OfVersion5, "", StringComparison.Ordinal);
-
     /// <summary>Whether this node or one below it is an operator of this name.</summary>
-    public bool Uses(string name) => Name == name || Inputs.Any(input => input.Uses(name));
+    public bool Uses(string name) => Operator == name || Inputs.Any(input => input.Uses(name));
 
     /// <summary>The sources below this node, in the order in which they are numbered.</summary>
-    public IEnumerable<(string Kind, SourceSettings Settings)> Sources() =>
-        Inputs.Count > 0 ? Inputs.SelectMany(input => input.Sources()) : [(Name, JsonSerializer.Deserialize<SourceSettings>(Settings!)!)];
+    public IEnumerable<(string Kind, SourceSettings Settings)> Sources() => Inputs.Count > 0
+        ? Inputs.SelectMany(input => input.Sources())
+        : [(Operator, JsonSerializer.Deserialize<SourceSettings>(Settings!)!)];
 }
 
 /// <summary>References a well-known type by name, or a user type by assembly and metadata token.</summary>

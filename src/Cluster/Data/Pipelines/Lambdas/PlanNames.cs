@@ -5,14 +5,6 @@ namespace Cluster.Data.Pipelines;
 /// <param name="Types">The types by their names.</param>
 internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IReadOnlyDictionary<string, Type> Types)
 {
-    /// <summary>
-    /// Compatibility(0.2.0): Follows the name of an operator that <see cref="Node.IsExtended"/>, so that older silos fail to find it.
-    /// </summary>
-    public const string Extended = " of version 0.3";
-
-    /// <summary>Compatibility(0.4.0): Follows the name of a plan's root if older silos would run the plan wrongly.</summary>
-    public const string OfVersion5 = " of version 0.5";
-
     private static readonly Dictionary<string, Type> OperatorsOfDatasets = new(StringComparer.Ordinal)
     {
         ["text"] = typeof(TextNode),

@@ -31,7 +31,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
 
     private Node Make(PlanNode node)
     {
-        var definition = _names.Operators[node.Name];
+        var definition = _names.Operators[node.Operator];
         Type[] types = [.. node.Types.Select(argument => ReadType(argument, isLocal: node.Inputs.Count > 0))];
         var type = types.Length == 0 ? definition : definition.MakeGenericType(types);
         var parts = new NodeParts([.. node.Inputs.Select(Read)], [.. node.Functions.Select(ReadFunction)], node.Settings);

@@ -15,13 +15,8 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>The user's assemblies that the plan needs, that of its first function first.</summary>
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
 
-    /// <summary>
-    /// Whether the plan compares times without their kinds. Compatibility(0.4.0): Silos of 0.2 and the stored keys of streams cannot.
-    /// </summary>
+    /// <summary>Whether the plan compares times without their kinds. Streams do not, because their stored keys include the kind.</summary>
     public bool IgnoresKinds { get; init; }
-
-    /// <summary>Whether a key of the written plan contains a time.</summary>
-    public bool HasTimeKeys { get; private set; }
 
     /// <inheritdoc cref="FunctionChecks.Warning"/>
     public string? Warning => _checks.Warning;
@@ -40,12 +35,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
     private PipelinePlan PlanOf(PlanNode root)
     {
         var statics = _checks.Statics.Select(field => field.Value with { Declaring = WriteLocalType(field.Key.DeclaringType!) }).ToList();
-
-        // Compatibility(0.4.0): An older silo would use the initial value of a field that the program may have assigned.
-        var needsVersion5 = _checks.HasNewAggregates || _checks.Statics.Keys.Any(field => !field.IsInitOnly);
-        return new(
-            [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))],
-            needsVersion5 ? root with { Operator = root.Name + PlanNames.OfVersion5 } : root)
+        return new([.. _assemblies.Select(each => new PlanAssembly(each.GetName().Name!, each.ManifestModule.ModuleVersionId))], root)
         {
             Statics = statics.Count > 0 ? statics : null,
         };
@@ -55,17 +45,14 @@ internal sealed class PlanWriter(PlanNames? names = null)
     {
         var type = node.GetType();
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
-        var hasTimeKeys = TimeKeys.AreIn(node.KeyType);
-        var ignoresKinds = IgnoresKinds && hasTimeKeys;
-        HasTimeKeys |= hasTimeKeys;
         var written = new PlanNode(
-            _names.Operators.First(named => named.Value == definition).Key + (node.IsExtended || ignoresKinds ? PlanNames.Extended : ""),
+            _names.Operators.First(named => named.Value == definition).Key,
             [.. type.GetGenericArguments().Select(argument => WriteType(argument, isLocal: node.Parts.Inputs.Count > 0))],
             [.. node.Parts.Functions.Select(WriteFunction)],
             node.Parts.Settings,
             [.. node.Parts.Inputs.Select(WriteNode)])
         {
-            IgnoresKinds = ignoresKinds,
+            IgnoresKinds = IgnoresKinds && TimeKeys.AreIn(node.KeyType),
             StateName = node.Parts.StateName,
         };
         _checks.Add(node.Parts.Functions, type.GetGenericArguments(), node.IsCall);

@@ -14,8 +14,6 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override bool Sums => false;
 
-    public override bool IsExtended => GroupCalls.MayBeNew(Parts.Functions[1]);
-
     public override Type KeyType => typeof(TKey);
 
     public override void Feed(Flow flow, MapOutput output)

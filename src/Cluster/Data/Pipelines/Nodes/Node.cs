@@ -35,9 +35,6 @@ internal abstract class Node(NodeParts parts)
     /// </summary>
     public bool IsMapped => !IsGathering && Parts.Inputs.All(input => input.IsMapped);
 
-    /// <summary>Compatibility(0.2.0): True when an older silo knows the operator but would run this use of it wrongly.</summary>
-    public virtual bool IsExtended => false;
-
     /// <summary>The type of the keys that the operator compares, or null.</summary>
     public virtual Type? KeyType => null;
 

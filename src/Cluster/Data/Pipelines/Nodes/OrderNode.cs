@@ -28,8 +28,6 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     /// <summary>Excludes the item, because a retried task may compute a different one that must reach the same partition.</summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override bool IsExtended => _settings.Then.Count > 0;
-
     public override Type KeyType => typeof(TKey);
 
     public override IEnumerable<Type> SortedTypes => Parts.Functions.Select(selector => selector.Method.ReturnType);

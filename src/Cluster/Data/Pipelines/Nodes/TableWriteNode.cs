@@ -9,7 +9,7 @@ internal sealed record TableTarget(string Name, TableWriteMode Mode, IReadOnlyLi
     public const string Operator = "writeTable";
 
     public static TableTarget? Of(PipelinePlan plan) =>
-        plan.Root.Name == Operator ? JsonSerializer.Deserialize<TableTarget>(plan.Root.Settings!) : null;
+        plan.Root.Operator == Operator ? JsonSerializer.Deserialize<TableTarget>(plan.Root.Settings!) : null;
 
     public string Write() => JsonSerializer.Serialize(this);
 }

@@ -5,10 +5,6 @@ namespace Cluster.Data.Pipelines;
 /// <summary>Keys that contain a <see cref="DateTime"/>. .NET compares times without their kinds, but a result must keep the kind.</summary>
 internal static class TimeKeys
 {
-    // Compatibility(0.2.0): Older silos compare the kinds of times.
-    public const string OldSilos = "A silo runs an earlier version, so DateTime keys of different kinds count as different. "
-        + "Update all silos, or convert the keys to one kind.";
-
     /// <summary>Whether a value of the type can contain a <see cref="DateTime"/> with a kind.</summary>
     public static bool AreIn(Type? type) => AreIn(type, [typeof(DateTimeOffset)]);
 

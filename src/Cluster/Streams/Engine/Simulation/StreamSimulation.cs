@@ -39,9 +39,6 @@ internal sealed class StreamSimulation(
     /// <summary>The initial number of silos.</summary>
     public int FirstSilos { get; init; } = 3;
 
-    /// <summary>Compatibility(0.3.0): Selects, by name, the silos that act as older ones, which write no stamps.</summary>
-    public Func<string, bool> IsOlder { get; init; } = _ => false;
-
     /// <summary>The average number of steps between two faults.</summary>
     public int StepsPerFault { get; init; } = 60;
 
@@ -331,14 +328,8 @@ internal sealed class StreamSimulation(
             return (false, null);
         }
 
-        public Task<ShareAnswer> OpenAsync(string silo, StreamShare share)
-        {
-            var isOlder = world.IsOlder(silo);
-            var known = isOlder ? share with { KeepsOrder = false } : share;
-            return Ask(
-                silo, async member => new ShareAnswer(await member.OpenAsync(known).ConfigureAwait(false)) { CanKeepOrder = !isOlder },
-                new ShareAnswer(false));
-        }
+        public Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
+            Ask(silo, async member => new ShareAnswer(await member.OpenAsync(share).ConfigureAwait(false)), new ShareAnswer(false));
 
         /// <summary>After the last event, advances event time to its maximum so that all windows close.</summary>
         public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) =>

@@ -8,7 +8,7 @@ namespace Cluster.Streams.Protocol;
 /// </summary>
 internal static class StoredSections
 {
-    /// <summary>The slot of the stamps that belong to another slot's sections. Earlier releases never read it.</summary>
+    /// <summary>The slot of the stamps that belong to another slot's sections.</summary>
     public static int StampSlot(int slot) => slot + (1 << 29);
 
     public static byte[] Write(IEnumerable<(int Slot, byte[] Bytes)> sections)

@@ -8,7 +8,7 @@ namespace Cluster.Streams.Pipelines;
 internal sealed record RowQuerySettings(string Stream, RowPlan Plan, TimeSpan? Keep);
 
 /// <summary>Runs all steps of a <see cref="RowPlan"/>. The results are JSON objects.</summary>
-internal class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
+internal sealed class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
 {
     public RowQuerySettings Settings { get; } = JsonSerializer.Deserialize<RowQuerySettings>(parts.Settings!)!;
 
@@ -59,11 +59,6 @@ internal class RowQueryNode(NodeParts parts) : OperatorNode<string>(parts)
 
     public override OperatorState Open(long epoch) => new RowQueryState(this, epoch);
 }
-
-/// <summary>
-/// A query whose plan <see cref="RowPlan.ReadsClock"/>. Compatibility(0.4.0): An older silo would misread its state, but refuses this node.
-/// </summary>
-internal sealed class TimedRowQueryNode(NodeParts parts) : RowQueryNode(parts);
 
 /// <summary>The view of a <see cref="RowQueryNode"/>.</summary>
 internal sealed class RowViewNode(NodeParts parts) : Node<string>(parts), IViewNode
