@@ -56,7 +56,6 @@ internal static class DashboardRead
     private static RegisterValue<AnyValue>? Parse(JsonElement read, string name)
     {
         // A URL cannot carry every name.
-        // Compatibility(0.2.0): its dashboard leaves out versionsBehind.
         if (!read.TryGetProperty("versionsBehind", out var behind) || Text("name") != name)
             return null;
 

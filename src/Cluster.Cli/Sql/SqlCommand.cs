@@ -141,13 +141,8 @@ internal sealed class SqlCommand : CliCommand
 
         if (context.Arguments.GetValue(_plan))
         {
-            // Compatibility(0.1.0): its silos report no plan.
-            foreach (var line in table.Plan is { } plan
-                ? PlanText.Lines(plan)
-                : ["The silos run an older version, which does not report query plans."])
-            {
+            foreach (var line in PlanText.Lines(table.Plan))
                 context.Terminal.Error.WriteLine(line);
-            }
         }
 
         return table;

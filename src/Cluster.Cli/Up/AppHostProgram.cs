@@ -65,9 +65,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
 
     /// <summary>Any other AppHost would start a team's whole application, and ignore the options of the command.</summary>
     private static bool TakesOurOptions(string project) =>
-        // Compatibility(0.2.0): the AppHost of its checkout references Cluster.LocalHosting, and does not call CreateBuilder.
-        File.ReadAllText(project).Contains("Cluster.LocalHosting", StringComparison.Ordinal)
-        || Directory.EnumerateFiles(System.IO.Path.GetDirectoryName(project)!, "*.cs")
+        Directory.EnumerateFiles(System.IO.Path.GetDirectoryName(project)!, "*.cs")
             .Any(source => File.ReadAllText(source).Contains("ClusterApplication.CreateBuilder", StringComparison.Ordinal));
 
     private static CommandFailedException Ambiguous(IEnumerable<string> projects) =>

@@ -14,11 +14,9 @@ internal static class BoostingGraph
     public const int MinNodeBytes = 28;
 
     /// <summary>Adds the trees. The output is each row's predicted value, or its score for each class.</summary>
-    public static string Add(OnnxGraph graph, string features, BoostedModel model, bool hasPages = false)
+    public static string Add(OnnxGraph graph, string features, BoostedModel model)
     {
-        // Compatibility(0.3.0): Earlier versions, which read models without pages, expect the number of the bin of missing values.
-        var noCode = hasPages ? -1 : FeatureBins.Missing;
-        var nodes = model.Trees.SelectMany((tree, number) => Flatten(tree, number, noCode)).ToList();
+        var nodes = model.Trees.SelectMany(Flatten).ToList();
         var leaves = nodes.FindAll(node => node.Left == 0);
         var scores = model.Loss.Baseline.Length;
         var sums = graph.AddLearned(
@@ -81,7 +79,7 @@ internal static class BoostingGraph
             : throw new InvalidDataException("Its trees were changed since it was saved.");
     }
 
-    private static List<Node> Flatten(BoostedNode[] tree, int number, int noCode)
+    private static List<Node> Flatten(BoostedNode[] tree, int number)
     {
         List<Node> nodes =
         [
@@ -93,7 +91,7 @@ internal static class BoostingGraph
         {
             // If only missing values go left, the test is for a code that no category has.
             var codes = Enumerable.Range(0, FeatureBins.Missing).Where(code => tree[split.Number].Bins.Bit((byte)code) == 1)
-                .Select(code => code + tree[split.Number].FirstCode).DefaultIfEmpty(noCode).ToList();
+                .Select(code => code + tree[split.Number].FirstCode).DefaultIfEmpty(-1).ToList();
             var last = split.Number;
             nodes[last] = split with { Value = -codes[0] };
             foreach (var code in codes.Skip(1))

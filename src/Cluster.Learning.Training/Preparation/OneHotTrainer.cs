@@ -78,9 +78,6 @@ internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, 
     /// <summary>Describes how an unknown category is treated, for messages.</summary>
     public string Unknown => IsOrdinal ? "a missing value" : "none of the known categories";
 
-    /// <summary>Whether boosting divides a column into pages. See <see cref="FeatureBins.Page"/>.</summary>
-    public bool HasPages => IsOrdinal && Array.Exists(Categories, known => known.Length > FeatureBins.Missing);
-
     /// <summary>Says why a category is unknown, given how many the training table had.</summary>
     public string WhyUnknown(int categories) =>
         IsOrdinal && categories > FeatureBins.Missing ? "was rare or did not occur" : "did not occur";

@@ -21,9 +21,7 @@ internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<ob
     public static ResultSet Read(Stream arrow)
     {
         using var reader = new ArrowStreamReader(arrow, leaveOpen: true);
-        // Compatibility(0.2.0): Older silos send no types.
-        var types = JsonSerializer.Deserialize<string[]>(reader.Schema.Metadata?.GetValueOrDefault("cluster:types")
-            ?? throw new PgException(SqlState.NotSupported, "A silo of an earlier release ran the query. Upgrade all silos."))!;
+        var types = JsonSerializer.Deserialize<string[]>(reader.Schema.Metadata["cluster:types"])!;
         var columns = reader.Schema.FieldsList.Select((field, i) => PgColumn.OfResult(field.Name, types.Length > 0 ? types[i] : "VARCHAR"));
         return new ResultSet([.. columns], ReadRows(arrow), arrow);
     }

@@ -5,7 +5,7 @@ namespace Cluster.Query;
 
 /// <summary>
 /// A file of packed rows: blocks, the columns as JSON, and a footer. A block has a <see cref="BlockHeader"/>, and then the values of each
-/// <see cref="PackedColumn"/>. Silos of different releases exchange these files, so a changed layout needs another mark.
+/// <see cref="PackedColumn"/>.
 /// </summary>
 /// <param name="Path">The file's path.</param>
 /// <param name="Columns">Its columns, without the bucket.</param>

@@ -54,7 +54,7 @@ internal sealed unsafe class PackedWriter(IReadOnlyList<ResultColumn> columns, i
     {
         // The casts make certain that each vector has the layout by which it is read.
         var values = string.Join(", ", columns.Select(column => $"{Database.Identifier(column.Name)}::{column.Type}"));
-        command.CommandText = $"SELECT count({Function}({values}, \"{WorkerRequest.PackedBucket}\"::USMALLINT)) FROM ({query})";
+        command.CommandText = $"SELECT count({Function}({values}, \"{WorkerRequest.Bucket}\"::USMALLINT)) FROM ({query})";
         _current = this;
         try
         {

@@ -78,13 +78,9 @@ internal sealed class StoredRows : IDisposable
 
     private List<string> Divide(DuckDBConnection database, DuckDBCommand command, string rows)
     {
-        if (_request.StoreAs[^1] == WorkerRequest.PackedBucket)
-        {
-            var columns = ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()).SkipLast(1).ToList();
-            if (PackedWriter.CanPack(columns))
-                return new PackedWriter(columns, _request.Buckets, _given).Write(command, rows, _request.FewRows);
-            rows = $"SELECT * RENAME (\"{WorkerRequest.PackedBucket}\" AS \"{WorkerRequest.Bucket}\") FROM ({rows})";
-        }
+        var columns = ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()).SkipLast(1).ToList();
+        if (PackedWriter.CanPack(columns))
+            return new PackedWriter(columns, _request.Buckets, _given).Write(command, rows, _request.FewRows);
 
         command.CommandText = $"CREATE TEMP TABLE \"{All}\" AS {rows}";
         command.ExecuteNonQuery();

@@ -16,7 +16,6 @@ internal static class TableWriter
     {
         var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
-        writer.Write(SqlTableFormat.Version);
         var columns = Columns(reader);
         writer.Write(columns.Length);
         for (var i = 0; i < columns.Length; i++)

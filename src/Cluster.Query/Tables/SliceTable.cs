@@ -16,10 +16,6 @@ internal static partial class SliceTable
     public static void Create(DuckDBConnection database, FileSlice slice, UsedColumns columns, string folder, long maxBytes)
     {
         var pieces = slice.Pieces ?? [slice];
-        // Compatibility(0.2.0): Older silos send no groups.
-        if (pieces[0].Groups is null)
-            throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
-
         var groups = pieces.SelectMany((piece, index) => piece.From is null
             ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(database, group))
             : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), maxBytes)]);

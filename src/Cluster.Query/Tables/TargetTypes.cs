@@ -66,9 +66,6 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             {
                 // An ordinary query does not read a large file once more for this.
                 var mayScan = output is not null || table.IsCompared || table.Source is { Reading.IsSampled: false };
-                if (output is not null && table.CanRetype(mayScan))
-                    KeepShortNumbers(table);
-
                 Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan, changesTable: targets is not null);
             }
         }
@@ -204,22 +201,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             var sums = from column in columns
                        let name = Database.Identifier(column.Name)
                        select $"concat(sum(hash({Stored(name, column.ExactTarget!)}))), concat(sum(hash({value(name, column)})))";
-            return [.. Aggregate<string>(sums, rows).Chunk(2).Select(pair => (pair[0], pair[1]))];
-        }
-    }
-
-    /// <summary>
-    /// Compatibility(0.3.0): Older silos cannot read decimals from text, so an export uses text only if a double would lose digits.
-    /// </summary>
-    private void KeepShortNumbers(Table table)
-    {
-        var columns = table.Columns.FindAll(column => column is { FillsDecimal: true, Targets.Count: 1 } && table.CanRead(column));
-        var lengths = columns.Select(column =>
-            $@"coalesce(max(length(trim(regexp_replace({Database.Identifier(column.Name)}::VARCHAR, '[eE].*|\D', '', 'g'), '0'))), 0)");
-        foreach (var (column, digits) in columns.Zip(columns.Count == 0 ? [] : Aggregate<long>(lengths, AsText(table, columns))))
-        {
-            if (digits <= FileColumn.DoubleDigits)
-                column.Targets.Clear();
+            return [.. Aggregate(sums, rows).Chunk(2).Select(pair => (pair[0], pair[1]))];
         }
     }
 
@@ -231,14 +213,14 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             : tables.Read(database, table.Source.Files, types)!.Query(false);
     }
 
-    private List<T> Aggregate<T>(IEnumerable<string> aggregates, string rows)
+    private List<string> Aggregate(IEnumerable<string> aggregates, string rows)
     {
         using var command = database.CreateCommand();
         command.CommandText = $"SELECT {string.Join(", ", aggregates)} FROM ({rows})";
         ResultColumns.Used(database, rows, parameters).ToList().ForEach(parameter => command.Parameters.Add(parameter));
         using var reader = command.ExecuteReader();
         reader.Read();
-        return [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetFieldValue<T>)];
+        return [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetString)];
     }
 
     /// <summary>A table of text files. One without a source is a call that DuckDB's own reader handles.</summary>

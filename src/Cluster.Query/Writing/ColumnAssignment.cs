@@ -35,7 +35,7 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
             ? Find(output.Into, given.Select(column => column.Name))
             : Listed(output);
 
-        // Compatibility(0.3.0): Tables got an empty column, such as column2, for each separator at the end of a CSV file's lines.
+        // A table that 0.3.0 created has an empty column, such as column2, for each separator at the end of its CSV file's lines.
         var hasUnnamedRest = targets.Count > given.Count && targets.Index().All(target => target.Index < given.Count
             ? IsNamed(target.Item, given[target.Index].Name)
             : IsNamed(target.Item, $"column{target.Index}") || IsNamed(target.Item, $"column0{target.Index}"));

@@ -1,5 +1,5 @@
+using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Cluster.Formats;
 using Cluster.Graphs;
 using Cluster.Learning.Running;
@@ -13,10 +13,7 @@ namespace Cluster.Silo.Graphs;
 /// <param name="Algorithm">A <see cref="GraphAlgorithm"/> as JSON.</param>
 internal sealed record GraphRun(Guid Graph, GraphLayout Layout, string Algorithm) : IKept
 {
-    // A setting of a later version must fail the run instead of being ignored.
-    private static readonly JsonSerializerOptions Strict = new() { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
-
-    public static GraphAlgorithm Parse(string algorithm) => JsonSerializer.Deserialize<GraphAlgorithm>(algorithm, Strict)!;
+    public static GraphAlgorithm Parse(string algorithm) => JsonSerializer.Deserialize<GraphAlgorithm>(algorithm)!;
 
     /// <exception cref="TableException">The algorithm does not suit the graph.</exception>
     public VertexProgram CreateProgram(GraphFiles files, PregelCode code)
@@ -35,7 +32,7 @@ internal sealed record GraphRun(Guid Graph, GraphLayout Layout, string Algorithm
                 : throw new TableException(
                     $"The graph has no vertex '{algorithm.Source}'. Give an exact ID, such as '{vertices.IdOf(0)}'."),
             GraphAlgorithmKind.LongPregel or GraphAlgorithmKind.DoublePregel => code.Load(algorithm, vertices),
-            _ => throw new TableException("This silo does not know the algorithm. Update all silos."),
+            _ => throw new UnreachableException(),
         };
     }
 }

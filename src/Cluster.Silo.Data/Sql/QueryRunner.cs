@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Inputs;
@@ -18,7 +17,7 @@ namespace Cluster.Silo.Sql;
 /// <summary>Runs a query on this silo, or on several if its input is large and it can be split.</summary>
 internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
-    TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser, IClusterManifestProvider manifests)
+    TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser)
 {
     private const int MaxShown = 300;
 
@@ -106,7 +105,7 @@ internal sealed class QueryRunner(
         }
         else if (split is not null && await chooser.ChooseAsync(split, question, cancellationToken).ConfigureAwait(false) is { } chosen)
         {
-            chosen = chosen with { LocalInputs = JsonSerializer.Serialize(local) };
+            chosen = chosen with { LocalInputs = local };
             (var answer, obstacle) = await RunAsync(chosen, question, write, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
@@ -191,9 +190,6 @@ internal sealed class QueryRunner(
 
         if (question.Inputs?.ToBytes().Length > MaxInputBytes)
             return (long.MaxValue, "the list of its files is too long to send to other silos");
-
-        if (question.Inputs?.Tables.Exists(table => !table.IsPlain) == true && !PackingSilos.AreAll(silos, manifests.Current))
-            return (long.MaxValue, "silos of an earlier release cannot read its table in this way");
 
         var bytes = options.Value.SplitBytes ?? SplitChooser.MinBytesToDivide;
         return (bytes, string.Create(CultureInfo.InvariantCulture, $"none of its tables has {bytes >> 20:N0} MiB that can be divided"));

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Sql;
@@ -9,7 +8,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Sql;
 
 /// <summary>Chooses how to distribute a query, and across how many silos. The choice never changes the result.</summary>
-internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOptions> options, IClusterManifestProvider manifests)
+internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOptions> options)
 {
     /// <summary>Below this size, splitting a table costs more than it saves.</summary>
     public const long MinBytesToDivide = 64 << 20;
@@ -48,7 +47,6 @@ internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOpti
         if (SharingFor(bytes, silos.Count, question.MaxRows, options.Value) is not { } sharing)
             return (null, query.Obstacle ?? "it reads too little to gain from more silos");
 
-        sharing = sharing with { Packs = PackingSilos.AreAll(silos, manifests.Current) };
         var split = SplitQuery.Create(query, sharing, out var obstacle)
             ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
         return (split, obstacle);

@@ -47,7 +47,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
 
         RememberForNow();
         var answer = await query.Result;
-        return question.TakesPieces && answer.Table is { Length: > PieceBytes } table
+        return answer.Table is { Length: > PieceBytes } table
             ? answer with { Table = table[..PieceBytes], Bytes = table.Length }
             : answer;
     }

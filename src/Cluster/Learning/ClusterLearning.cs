@@ -44,10 +44,7 @@ public sealed class ClusterLearning
         options ??= new TableOptions();
         options.Validate();
         var result = await _work.RunAsync<ReadResult>(new ReadTask([.. paths], options), null, cancellationToken).ConfigureAwait(false);
-        var rows = new TableRows(result.Source, [], [], string.Join(", ", paths)) { Revision = result.Revision };
-        rows.Require(options.Texts.Count > 0 ? "text columns" : null);
-        rows.Require(options.NotMissing.Count > 0 ? nameof(options.NotMissing) : null, revision: 3);
-        return new LearningTable(_work, rows, result.Schema, result.Rows);
+        return new LearningTable(_work, new TableRows(result.Source, [], [], string.Join(", ", paths)), result.Schema, result.Rows);
     }
 
     /// <summary>
@@ -118,9 +115,7 @@ public sealed class ClusterLearning
         ArgumentException.ThrowIfNullOrEmpty(folder);
         var task = new ReadTask([folder], new TableOptions()) { Images = images, Sounds = sounds };
         var read = await _work.RunAsync<ReadResult>(task, null, cancellationToken).ConfigureAwait(false);
-        return read.Schema.Columns[^1].Kind == ColumnKind.Tensor
-            ? new LearningTable(_work, new TableRows(read.Source, [], [], folder) { Revision = read.Revision }, read.Schema, read.Rows)
-            : throw new LearningFailedException("A silo does not support images and sounds. Update all silos.");
+        return new LearningTable(_work, new TableRows(read.Source, [], [], folder), read.Schema, read.Rows);
     }
 
     private async Task<LearningTable> ReadRowsAsync(SqlQuery query, string name, TableOptions? options, CancellationToken cancellationToken)

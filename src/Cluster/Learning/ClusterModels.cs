@@ -95,7 +95,7 @@ public sealed class ClusterModels
         string name, LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        var rows = table.Selected.Require("scores of published versions", revision: 2);
+        var rows = table.Selected;
         var served = (await FindAsync(name, cancellationToken).ConfigureAwait(false)).Number;
         var model = (await ListAsync(cancellationToken).ConfigureAwait(false)).FirstOrDefault(other => other.Name == name)
             ?? throw new ModelNotFoundException($"The model '{name}' was deleted.");

@@ -29,11 +29,6 @@ public sealed record ColumnTransformer : PipelineStep
     [Id(0)]
     internal ColumnSteps[] Entries { get; init; } = [];
 
-    internal override string? NewFeature =>
-        Entries.SelectMany(entry => entry.Steps).Select(step => step.NewFeature).FirstOrDefault(name => name is not null);
-
-    internal override bool UsesCharacters => Entries.Any(entry => entry.Steps.Any(step => step.UsesCharacters));
-
     /// <summary>Gets the steps for all columns of one kind.</summary>
     /// <exception cref="ArgumentException">
     /// The kind already has an entry, or a step is not a preprocessing step or appears twice.

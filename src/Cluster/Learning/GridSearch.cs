@@ -17,7 +17,6 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
     private readonly SortedDictionary<string, IReadOnlyList<object?>> _values = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the values to try for a setting. See <see cref="Estimator.WithSetting"/> for names and values.</summary>
-    /// <remarks>A fraction given for an integer setting is rounded.</remarks>
     /// <exception cref="ArgumentException">The setting does not exist, or one of the values is not valid for it.</exception>
     public IReadOnlyList<object?> this[string setting]
     {
@@ -29,7 +28,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
                 throw new ArgumentException($"There is no value to try for {setting}.", nameof(value));
 
             foreach (var one in value)
-                With(estimator, setting, one);
+                estimator.WithSetting(setting, one);
 
             _values[setting] = [.. value];
         }
@@ -51,7 +50,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         var trials = new List<GridSearchTrial>();
         foreach (var settings in Combinations())
         {
-            var candidate = settings.Aggregate(estimator, (changed, setting) => With(changed, setting.Key, setting.Value));
+            var candidate = settings.Aggregate(estimator, (changed, setting) => changed.WithSetting(setting.Key, setting.Value));
             var trial = new GridSearchTrial(settings, await candidate.CrossValidateAsync(train, target, folds, cancellationToken)
                 .ConfigureAwait(false))
             {
@@ -70,15 +69,6 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         (IEnumerable<IReadOnlyDictionary<string, object?>>)[new Dictionary<string, object?>()],
         (all, setting) =>
             all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
-
-    // Compatibility(0.4.0): Grids accept more than WithSetting does: a computed 2.5 for an integer, and "scale" for any null.
-    private static Estimator With(Estimator estimator, string setting, object? value) => estimator.WithSetting(
-        setting, (value, NamedSettings.Find(estimator, setting)?.PropertyType) switch
-        {
-            ("scale", { } type) when Nullable.GetUnderlyingType(type) is not null => null,
-            (ValueType, { } type) => SettingValue.Cast(value, Nullable.GetUnderlyingType(type) ?? type),
-            _ => value,
-        });
 }
 
 /// <summary>The result of a grid search.</summary>

@@ -63,8 +63,6 @@ public abstract record HistGradientBoosting : Estimator, IWeighted
     [Id(12)]
     public string? SampleWeight { get; init; }
 
-    internal override string NewFeature => GetType().Name;
-
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 

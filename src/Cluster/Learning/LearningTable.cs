@@ -28,7 +28,7 @@ public sealed class LearningTable
     public IReadOnlyList<string> Warnings =>
         [.. Schema.FileWarnings ?? [], .. Schema.Columns.Select(column => column.Warning).OfType<string>()];
 
-    /// <summary>Gets the files that hold the rows. Empty for a query, images and sounds, and from a silo of an earlier version.</summary>
+    /// <summary>Gets the files that hold the rows. Empty for a query, images and sounds.</summary>
     public IReadOnlyList<string> Files => Schema.Files ?? [];
 
     internal LearningWork Work { get; }
@@ -88,7 +88,6 @@ public sealed class LearningTable
     /// <exception cref="ArgumentException">The column does not exist or holds no classes, or one of the tables would be empty.</exception>
     public (LearningTable Train, LearningTable Test) StratifiedSplit(string classes, double testSize = 0.25, uint? randomState = null)
     {
-        _rows.Require("stratified splits");
         return Schema.Find(classes) is { Kind: ColumnKind.Number or ColumnKind.Category } column
             ? Split(testSize, randomState, true, column.Name)
             : throw new ArgumentException($"Column '{classes}' holds no classes to stratify by.", nameof(classes));
@@ -179,7 +178,7 @@ public sealed class LearningTable
         async Task<LearningTable> PartAsync(bool isTest)
         {
             var side = selection with { IsTest = isTest, By = Schema.Find(column).Name };
-            var rows = _rows.Require("splits by time or group", revision: 2) with { Selections = [.. _rows.Selections, side] };
+            var rows = _rows with { Selections = [.. _rows.Selections, side] };
             var count = await Work.RunAsync<CountResult>(new CountTask(rows), null, cancellationToken).ConfigureAwait(false);
             return new LearningTable(Work, rows, Schema, count.Rows);
         }

@@ -4,15 +4,7 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelReport")]
 public sealed record ModelReport
 {
-    // Compatibility(0.2.0): Null from a silo of an earlier version.
-    [Id(12)]
-    private readonly IReadOnlyList<string>? _emptyColumns;
-
-    [Id(13)]
-    private readonly IReadOnlyList<string>? _warnings;
-
-    [Id(60)]
-    private readonly IReadOnlyList<double>? _validationScores;
+    // A value that 0.5.0 stored, as in a register, may have null for an empty list.
 
     /// <summary>Gets the name of the target column. Empty for an <see cref="UnsupervisedEstimator"/>.</summary>
     [Id(0)]
@@ -84,13 +76,16 @@ public sealed record ModelReport
     public int? Iterations { get; init; }
 
     /// <summary>Gets the successive scores of the rows that early stopping set aside. Higher is better. Empty without it.</summary>
-    public IReadOnlyList<double> ValidationScores { get => _validationScores ?? []; init => _validationScores = value; }
+    [Id(60)]
+    public IReadOnlyList<double> ValidationScores { get => field ?? []; init; }
 
     /// <summary>Gets the columns that had no value in any training row. The model ignores them.</summary>
-    public IReadOnlyList<string> EmptyColumns { get => _emptyColumns ?? []; init => _emptyColumns = value; }
+    [Id(12)]
+    public IReadOnlyList<string> EmptyColumns { get => field ?? []; init; }
 
     /// <summary>Gets the <see cref="LearningTable.Warnings"/> of the training table, followed by those of the training.</summary>
-    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+    [Id(13)]
+    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
     /// <summary>Gets the name of the column that held the weights of the training rows, or null.</summary>
     [Id(45)]

@@ -4,15 +4,10 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelScore")]
 public sealed record ModelScore
 {
+    // A value that 0.5.0 stored, as in a register, may have null for an empty list.
+
     /// <summary>The name in <see cref="Classes"/> for all classes that the model does not know.</summary>
     internal const string OtherClasses = "(not seen in training)";
-
-    // Compatibility(0.2.0): Null from a silo of an earlier version.
-    [Id(9)]
-    private readonly IReadOnlyList<ClassCurve>? _curves;
-
-    [Id(10)]
-    private readonly IReadOnlyList<string>? _warnings;
 
     /// <summary>Gets scikit-learn's <c>score</c>: accuracy for a classifier, R² for a regressor, negative inertia for clusters.</summary>
     [Id(0)]
@@ -60,13 +55,15 @@ public sealed record ModelScore
     /// Gets a curve for each class that some but not all rows belong to. Empty if rows times classes exceed 20 million. For support
     /// vector machines, the values of the decision function take the place of probabilities.
     /// </summary>
-    public IReadOnlyList<ClassCurve> Curves { get => _curves ?? []; init => _curves = value; }
+    [Id(9)]
+    public IReadOnlyList<ClassCurve> Curves { get => field ?? []; init; }
 
     /// <summary>
     /// Gets warnings about values that are unlike those of the training rows, and about a model that does not beat the baseline or never
-    /// predicts a class. A silo of an earlier version reports fewer.
+    /// predicts a class.
     /// </summary>
-    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+    [Id(10)]
+    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
     /// <summary>
     /// Gets the <see cref="Score"/> of the best constant prediction for these rows: their most frequent class that the model knows, or

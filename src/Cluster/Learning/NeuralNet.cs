@@ -93,8 +93,6 @@ public abstract record NeuralNet : Estimator
     [Id(13)]
     public double Tol { get; init; } = 1e-4;
 
-    internal override string? NewFeature => EarlyStopping ? nameof(EarlyStopping) : base.NewFeature;
-
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 

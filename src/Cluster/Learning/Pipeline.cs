@@ -7,14 +7,6 @@ public abstract record PipelineStep
     private protected PipelineStep()
     {
     }
-
-    /// <summary>The name of this step, or of a setting in use, if silos of an earlier revision do not know it; otherwise null.</summary>
-    internal virtual string? NewFeature => this is IWeighted { SampleWeight: not null } or IWeighted { ClassWeight: not null }
-        ? "weights"
-        : null;
-
-    /// <summary>Whether the step needs silos that know <see cref="TextAnalyzer.Char"/>.</summary>
-    internal virtual bool UsesCharacters => false;
 }
 
 /// <summary>Specifies the value with which <see cref="SimpleImputer"/> fills missing numbers.</summary>
@@ -109,10 +101,6 @@ public sealed record Pipeline : Estimator
     /// <summary>Gets the steps in order. The last one is the estimator.</summary>
     [Id(0)]
     public IReadOnlyList<PipelineStep> Steps { get; private init; }
-
-    internal override string? NewFeature => Steps.Select(step => step.NewFeature).FirstOrDefault(name => name is not null);
-
-    internal override bool UsesCharacters => Steps.Any(step => step.UsesCharacters);
 
     internal override bool IsClassifier => ((Estimator)Steps[^1]).IsClassifier;
 

@@ -19,7 +19,6 @@ public sealed record PredictionFile(
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentException.ThrowIfNullOrEmpty(output);
-        table.Selected.Require("predictions to files");
         var names = options?.Keep?.Select(name => table.Schema.Find(name).Name).Distinct().ToArray();
         var task = new PredictFileTask(Guid.NewGuid(), table.Selected, output, names, model, version, options?.EscapeFormulas ?? false);
         var file = (await table.Work.RunAsync<PredictFileResult>(task, progress, cancellationToken).ConfigureAwait(false)).File;

@@ -20,7 +20,7 @@ public sealed record PublishedModel(
 public sealed record ModelVersion(
     [property: Id(0)] int Number, [property: Id(1)] string Kind, [property: Id(2)] DateTimeOffset Published, [property: Id(3)] long Bytes)
 {
-    // As a string, it keeps the record's value equality and the released constructor of its generated codec.
+    // As a string, it keeps the record's value equality.
     [Id(4)]
     private readonly string? _origin;
 
@@ -93,9 +93,7 @@ public sealed record ModelInput(
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelPrediction")]
 public sealed record ModelPrediction
 {
-    // Compatibility(0.2.0): Null from a silo of an earlier version.
-    [Id(4)]
-    private readonly IReadOnlyList<string>? _warnings;
+    // A value that 0.5.0 stored, as in a register, may have null for an empty list.
 
     /// <summary>Gets the predicted class, or null for a regressor.</summary>
     [Id(0)]
@@ -117,7 +115,8 @@ public sealed record ModelPrediction
     public int Version { get; init; }
 
     /// <summary>Gets warnings about the row's values, such as categories that were not seen in training.</summary>
-    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+    [Id(4)]
+    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
     /// <summary>Returns the predicted class or number.</summary>
     public override string ToString() =>

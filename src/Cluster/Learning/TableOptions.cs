@@ -4,13 +4,6 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableOptions")]
 public sealed record TableOptions
 {
-    // Compatibility(0.2.0): Null from a client of an earlier version.
-    [Id(20)]
-    private readonly IReadOnlyList<string>? _texts = [];
-
-    [Id(21)]
-    private readonly IReadOnlyList<string>? _notMissing = [];
-
     /// <summary>
     /// Gets the field separator, an ASCII character such as <c>;</c>. By default, it is detected among comma, semicolon, tab and <c>|</c>.
     /// </summary>
@@ -61,10 +54,12 @@ public sealed record TableOptions
     public bool UnclearAsStrings { get; init; }
 
     /// <summary>Gets the names of columns to treat as <see cref="TableColumn.IsFreeText">free text</see>, such as short titles.</summary>
-    public IReadOnlyList<string> Texts { get => _texts ?? []; init => _texts = value; }
+    [Id(20)]
+    public IReadOnlyList<string> Texts { get; init; } = [];
 
     /// <summary>Gets the default markers of missing values that are ordinary categories instead, such as NA for Namibia.</summary>
-    public IReadOnlyList<string> NotMissing { get => _notMissing ?? []; init => _notMissing = value; }
+    [Id(21)]
+    public IReadOnlyList<string> NotMissing { get; init; } = [];
 
     internal void Validate()
     {

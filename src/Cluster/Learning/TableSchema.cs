@@ -7,7 +7,7 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableSchema")]
 public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Columns)
 {
-    /// <summary>The warnings that are not about a single column. Null from a silo that does not report them.</summary>
+    /// <summary>The warnings that are not about a single column. Null for none.</summary>
     [Id(1)]
     internal IReadOnlyList<string>? FileWarnings { get; init; }
 

@@ -149,7 +149,7 @@ public sealed class TrainedModel
             (_, "") => throw new ArgumentException($"{last.GetType().Name} needs a target. Name the column to predict."),
             _ => train.Schema.Find(target).Name,
         };
-        var rows = train.Selected.Require(estimator.NewFeature).Require(estimator.UsesCharacters ? "character terms" : null, revision: 2);
+        var rows = train.Selected;
         var result = await train.Work.RunAsync<FitResult>(
             new FitTask(rows, target, estimator), progress, cancellationToken).ConfigureAwait(false);
         return new TrainedModel(train.Work, result) { Source = rows.Name };
@@ -158,7 +158,7 @@ public sealed class TrainedModel
     private async Task<IReadOnlyList<IReadOnlyList<double>>> PredictScoresAsync(LearningTable table, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
-        var task = new PredictTask(table.Selected.Require("probabilities"), _model) { WantsScores = true };
+        var task = new PredictTask(table.Selected, _model) { WantsScores = true };
         var result = await RunAsync(task, cancellationToken).ConfigureAwait(false);
         return [.. result.Values.Chunk(result.Width)];
     }
@@ -166,7 +166,7 @@ public sealed class TrainedModel
     private async Task<PredictResult> RunAsync(PredictTask task, CancellationToken cancellationToken)
     {
         var result = await _work.RunAsync<PredictResult>(task, null, cancellationToken).ConfigureAwait(false);
-        foreach (var warning in result.Warnings ?? [])
+        foreach (var warning in result.Warnings)
         {
             if (Warning is { } handlers)
                 handlers(this, warning);

@@ -64,9 +64,7 @@ public sealed class ClusterSql
     public async Task<SqlTable> QueryAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: false, decimals: null, cancellationToken).ConfigureAwait(false);
-        var result = SqlTable.Read(table, answer.Silo, answer.Duration, answer.Plan);
-        result.Warnings = answer.Warnings ?? [];
-        return result;
+        return SqlTable.Read(table, answer);
     }
 
     /// <summary>
@@ -80,7 +78,7 @@ public sealed class ClusterSql
     public async Task<SqlArrowTable> QueryArrowAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: true, decimals: null, cancellationToken).ConfigureAwait(false);
-        return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan) { Warnings = answer.Warnings ?? [] };
+        return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan!) { Warnings = answer.Warnings ?? [] };
     }
 
     /// <summary>
@@ -192,7 +190,7 @@ public sealed class ClusterSql
 
     private SqlQuestion Question(SqlQuery query) => new(
         query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
-        TakesPieces: true, Number: Interlocked.Increment(ref _queries));
+        Number: Interlocked.Increment(ref _queries));
 
     private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(
         SqlQuery query, bool asArrow, string[]? decimals, CancellationToken cancellationToken, Lazy<Stream>? file = null)

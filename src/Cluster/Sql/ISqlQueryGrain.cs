@@ -30,17 +30,15 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
 /// <param name="Parameters">Its parameters, see <see cref="SqlQuery.ParameterBytes"/>.</param>
 /// <param name="Folder">The base folder for relative paths.</param>
 /// <param name="MaxRows">The maximum number of rows to return.</param>
-/// <param name="TakesPieces">Whether the caller can fetch the result in pieces. Compatibility(0.1.0): Older clients cannot.</param>
 /// <param name="AsArrow">Whether to return the result in the format of <see cref="SqlArrowTable"/>.</param>
 /// <param name="Number">The sequence number, which lets the grain ignore late messages about an earlier query.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlQuestion")]
 internal sealed record SqlQuestion(
     [property: Id(0)] string Text, [property: Id(1)] byte[] Parameters, [property: Id(2)] string Folder, [property: Id(3)] int MaxRows,
-    [property: Id(4)] bool TakesPieces = false,
-    [property: Id(5)] bool AsArrow = false, [property: Id(6)] long Number = 0)
+    [property: Id(4)] bool AsArrow = false, [property: Id(5)] long Number = 0)
 {
     /// <summary>See <see cref="Protocol.WorkerRequest.DecimalColumns"/>; null for none.</summary>
-    [Id(7)]
+    [Id(6)]
     public string[]? DecimalColumns { get; init; }
 
     /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. Not serialized, so a client cannot make a query write.</summary>
@@ -57,13 +55,12 @@ internal sealed record SqlQuestion(
 /// <param name="Error">The error message if the query failed.</param>
 /// <param name="Silo">The name of the silo that ran the query.</param>
 /// <param name="Duration">How long the query took.</param>
-/// <param name="Plan">How the query was distributed. Compatibility(0.1.0): Null from older silos.</param>
+/// <param name="Plan">How the query was distributed. A client gets one with every table.</param>
 /// <param name="Bytes">The total size of the result; 0 if <paramref name="Table"/> is complete.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlAnswer")]
 internal sealed record SqlAnswer(
-    [property: Id(0)] byte[]? Table, [property: Id(1)] string? Error, [property: Id(2)] string Silo = "", [property: Id(
-        3)] TimeSpan Duration = default,
-    [property: Id(4)] SqlPlan? Plan = null, [property: Id(5)] int Bytes = 0)
+    [property: Id(0)] byte[]? Table, [property: Id(1)] string? Error, [property: Id(2)] string Silo = "",
+    [property: Id(3)] TimeSpan Duration = default, [property: Id(4)] SqlPlan? Plan = null, [property: Id(5)] int Bytes = 0)
 {
     /// <summary>See <see cref="SqlTable.Warnings"/>; null for none.</summary>
     [Id(6)]

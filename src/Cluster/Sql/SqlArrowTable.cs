@@ -3,7 +3,7 @@ namespace Cluster.Sql;
 /// <summary>A query result in the Apache Arrow streaming format, which can be read by column without converting each value.</summary>
 public sealed class SqlArrowTable
 {
-    internal SqlArrowTable(byte[] table, string silo, TimeSpan duration, SqlPlan? plan) =>
+    internal SqlArrowTable(byte[] table, string silo, TimeSpan duration, SqlPlan plan) =>
         (Content, IsCut, Silo, Duration, Plan) = (table.AsMemory(0, table.Length - 1), table[^1] == 1, silo, duration, plan);
 
     /// <summary>
@@ -21,8 +21,8 @@ public sealed class SqlArrowTable
     /// <summary>Gets how long the query took on that silo, excluding the network round trip.</summary>
     public TimeSpan Duration { get; }
 
-    /// <summary>Gets how the query was split across silos, or null if the silos run an older version.</summary>
-    public SqlPlan? Plan { get; }
+    /// <summary>Gets how the query was split across silos.</summary>
+    public SqlPlan Plan { get; }
 
     /// <inheritdoc cref="SqlTable.Warnings"/>
     public IReadOnlyList<string> Warnings { get; internal init; } = [];

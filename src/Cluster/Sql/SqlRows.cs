@@ -10,11 +10,10 @@ internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
     private readonly int _columns;
     private readonly int[] _starts;
 
-    /// <param name="bytes">The whole result, see <see cref="SqlTableFormat"/>.</param>
+    /// <param name="bytes">The whole result, see <see cref="SqlTable.Read"/>.</param>
     /// <param name="start">The offset of the first cell.</param>
     /// <param name="columns">The number of columns.</param>
     /// <param name="count">The number of rows.</param>
-    /// <exception cref="InvalidDataException">A newer version wrote the result.</exception>
     public SqlRows(byte[] bytes, int start, int columns, int count)
     {
         (_bytes, _columns, _starts) = (bytes, columns, new int[count]);

@@ -35,7 +35,7 @@ public sealed record SqlStatementResult
     [Id(6)]
     public TimeSpan Duration { get; init; }
 
-    /// <summary>Gets how the statement's query was split across silos. Null if no query ran, or if the silo has an older version.</summary>
+    /// <summary>Gets how the statement's query was split across silos. Null if no query ran.</summary>
     [Id(7)]
     public SqlPlan? Plan { get; init; }
 }

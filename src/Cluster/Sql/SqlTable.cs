@@ -1,5 +1,3 @@
-using Cluster.Sql.Protocol;
-
 namespace Cluster.Sql;
 
 /// <summary>A column of a query result.</summary>
@@ -39,28 +37,23 @@ public sealed class SqlTable
     /// <summary>Gets how long the query took on that silo, excluding the network round trip.</summary>
     public TimeSpan Duration { get; private init; }
 
-    /// <summary>Gets how the query was split across silos, or null if the silos run an older version.</summary>
-    public SqlPlan? Plan { get; private init; }
+    /// <summary>Gets how the query was split across silos.</summary>
+    public SqlPlan Plan { get; private init; } = new("", []);
 
     /// <summary>
     /// Gets warnings that the result may not be what you intended, for example because a file has a totals row. Each warning names its
     /// file.
     /// </summary>
-    public IReadOnlyList<string> Warnings { get; internal set; } = [];
+    public IReadOnlyList<string> Warnings { get; private init; } = [];
 
-    /// <summary>Decodes a result in the format of <see cref="SqlTableFormat"/>.</summary>
-    internal static SqlTable Read(byte[] bytes, string silo = "", TimeSpan duration = default, SqlPlan? plan = null)
+    /// <summary>
+    /// Decodes a result: the columns (their number, then the name and type of each), the number of rows, whether rows were left out, and
+    /// the cells row by row (see <see cref="Protocol.SqlValues"/>).
+    /// </summary>
+    internal static SqlTable Read(byte[] bytes, SqlAnswer? answer = null)
     {
         var stream = new MemoryStream(bytes);
         using var reader = new BinaryReader(stream);
-        var version = reader.ReadByte();
-        if (version != SqlTableFormat.Version)
-        {
-            throw new InvalidDataException(
-                $"A silo sent a result in format {version}; this version reads {SqlTableFormat.Version}. "
-                + $"Use the client library in the silos' version.");
-        }
-
         var columns = new SqlColumn[reader.ReadInt32()];
         for (var i = 0; i < columns.Length; i++)
             columns[i] = new SqlColumn(reader.ReadString(), reader.ReadString());
@@ -69,9 +62,10 @@ public sealed class SqlTable
         var isCut = reader.ReadBoolean();
         return new SqlTable(columns, new SqlRows(bytes, (int)stream.Position, columns.Length, rows), isCut)
         {
-            Silo = silo,
-            Duration = duration,
-            Plan = plan,
+            Silo = answer?.Silo ?? "",
+            Duration = answer?.Duration ?? default,
+            Plan = answer?.Plan ?? new SqlPlan("", []),
+            Warnings = answer?.Warnings ?? [],
         };
     }
 }

@@ -45,7 +45,6 @@ internal sealed partial class ColumnFlow(
                 && IsDecimal())
             {
                 target = "DECIMAL(38,18)";
-                Array.ForEach(value.Flows, flow => flow.Column.FillsDecimal = true);
             }
 
             foreach (var flow in value.Flows)

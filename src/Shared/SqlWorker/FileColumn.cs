@@ -28,9 +28,6 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     /// <summary>The columns of files that it is tested for equality with. They must all be read in the same way.</summary>
     public HashSet<FileColumn> Peers { get; } = [];
 
-    /// <summary>Whether a program reads the column as a .NET decimal. That has no fixed scale, so values are sent as text.</summary>
-    public bool FillsDecimal { get; set; }
-
     /// <summary>Where the query's text names the column to compute with it, in bytes. A cast there can restore the inferred type.</summary>
     public HashSet<int> Computations { get; } = [];
 

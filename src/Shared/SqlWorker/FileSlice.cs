@@ -14,8 +14,8 @@ internal sealed record FileSlice(IReadOnlyList<FileGroup> Groups, long? From = n
     /// <summary>The slices that this one consists of, in their order; null if it has groups of its own.</summary>
     public IReadOnlyList<FileSlice>? Pieces { get; init; }
 
-    /// <summary>Joins slices. The result has no groups, so that an older worker refuses it.</summary>
-    public static FileSlice Of(IReadOnlyList<FileSlice> pieces) => new(Groups: null!) { Pieces = pieces };
+    /// <summary>Joins slices.</summary>
+    public static FileSlice Of(IReadOnlyList<FileSlice> pieces) => new(Groups: []) { Pieces = pieces };
 
     /// <summary>Whether a group is one uncompressed file in which the beginning of a row can be found.</summary>
     public static bool CanCut(FileGroup group) =>

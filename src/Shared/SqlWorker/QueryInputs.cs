@@ -101,9 +101,6 @@ internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[]
 
     /// <summary>If the table identifies its columns by ID, the stored name for each ID.</summary>
     public Dictionary<int, string>? FieldIds { get; init; }
-
-    /// <summary>Compatibility(0.3.0): Whether older silos read the table correctly.</summary>
-    internal bool IsPlain => Stored is null && Array.TrueForAll(Files, file => file is { FirstPosition: null, Deleted: null });
 }
 
 /// <summary>A file of a table: its link, its number of rows if known, and its value for each partition column.</summary>

@@ -144,7 +144,7 @@ internal static class SqlValues
     /// <summary>
     /// Reads a value as it was written; lists as <c>List&lt;object?&gt;</c>, structs and maps as <c>Dictionary&lt;string, object?&gt;</c>.
     /// </summary>
-    /// <exception cref="InvalidDataException">A newer version wrote it.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not a value.</exception>
     public static object? Read(BinaryReader reader)
     {
         var kind = (Kind)reader.ReadByte();
@@ -175,9 +175,7 @@ internal static class SqlValues
             Kind.Guid => new Guid(reader.ReadBytes(16)),
             Kind.List => ReadList(reader),
             Kind.Map => ReadMap(reader),
-            _ => throw new InvalidDataException(
-                $"A silo sent a value of kind {(int)kind}, which this version does not know. "
-                + $"Use the client library in the silos' version."),
+            _ => throw new InvalidDataException($"There is no kind of value with the number {(int)kind}."),
         };
     }
 

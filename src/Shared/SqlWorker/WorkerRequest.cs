@@ -9,9 +9,6 @@ internal sealed record WorkerRequest
     /// <summary>The column that holds a stored row's bucket.</summary>
     public const string Bucket = "cluster bucket";
 
-    /// <summary>As the last of <see cref="StoreAs"/>, the same as <see cref="Bucket"/> for rows that the worker may pack.</summary>
-    public const string PackedBucket = "cluster packed bucket";
-
     /// <summary>The folder of <see cref="Stored"/>, in that of the worker. The worker deletes it after the query.</summary>
     public const string StoredFolder = "rows";
 

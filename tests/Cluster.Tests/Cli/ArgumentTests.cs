@@ -168,8 +168,9 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void AppHost_Ambiguous_IsRefusedWithAllNames()
     {
-        _folder.Write("A.AppHost.csproj", "Cluster.LocalHosting");
-        _folder.Write("B.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.Write("A.AppHost.csproj");
+        _folder.Write("B.AppHost.csproj");
+        _folder.Write("AppHost.cs", "ClusterApplication.CreateBuilder(args);");
 
         var refused = Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, "/no-tool"));
 
@@ -181,7 +182,8 @@ public sealed class ArgumentTests : IDisposable
     public async Task Up_WhileItRuns_IsRefused()
     {
         await using var appHost = await FakeAppHost.StartAsync();
-        File.WriteAllText(Path.Combine(appHost.Folder, "My.AppHost.csproj"), "Cluster.LocalHosting");
+        File.WriteAllText(Path.Combine(appHost.Folder, "My.AppHost.csproj"), "");
+        File.WriteAllText(Path.Combine(appHost.Folder, "AppHost.cs"), "ClusterApplication.CreateBuilder(args);");
 
         var run = await CliRun.RunAsync(appHost.Folder, ["up"]);
 

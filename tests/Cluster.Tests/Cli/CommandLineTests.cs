@@ -145,7 +145,8 @@ public sealed class CommandLineTests : IDisposable
     public async Task Data_NamesAFile_IsReportedWithExitCode2(string command)
     {
         _folder.Write("notes.txt");
-        _folder.Write("My.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.Write("My.AppHost.csproj");
+        _folder.Write("AppHost.cs", "ClusterApplication.CreateBuilder(args);");
 
         var run = await CliRun.RunAsync(_folder.Path, [command, "--data", "notes.txt"]);
 

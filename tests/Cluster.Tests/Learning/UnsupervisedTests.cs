@@ -34,8 +34,6 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
         Assert.Equal(golden.GetProperty("score").GetDouble(), (await clusters.ScoreAsync(test, Token)).Score, 1e-8);
         Assert.Equal(golden.GetProperty("r2").GetDouble(), (await ridge.ScoreAsync(test, Token)).Score, 1e-9);
         Assert.Equal(("pca0", "kmeans4"), (ridge.Report.KMeans!.Features[0], ridge.Report.Features[^1]));
-        // The format must be 2: an older silo would accept format 1 and skip these steps.
-        Assert.Contains("\"format\":2", Encoding.Latin1.GetString(ridge.Bytes), StringComparison.Ordinal);
 
         void AssertNear(string name, IEnumerable<double> actual) =>
             Assert.Equal(golden.GetProperty(name).Deserialize<double[]>(), actual, (one, other) => Math.Abs(one - other) < 1e-9);

@@ -69,7 +69,6 @@ public sealed class RowMapperTests
     {
         var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
-        writer.Write(SqlTableFormat.Version);
         writer.Write(columns.Length);
         foreach (var column in columns)
         {

@@ -16,5 +16,16 @@ public sealed class QueriedDecimalTests(TableSilos silos)
         Assert.Equal(new Payment(12345678901234.5678m, 1.1m), Assert.Single(rows));
     }
 
+    [LongFact]
+    public async Task ReadSql_OfShortNumbers_GivesTheirValues()
+    {
+        using var folder = new TemporaryFolder();
+        var query = SqlQuery.FromText($"FROM '{folder.Write("a.csv", "amount,rate\n10.5,1e-3\n9.25,\n-2,NA\n")}' ORDER BY amount");
+
+        var rows = await silos.Client.Data.ReadSql<Payment>(query).ToListAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal([new Payment(-2, null), new Payment(9.25m, null), new Payment(10.5m, 0.001m)], rows);
+    }
+
     internal sealed record Payment(decimal Amount, decimal? Rate);
 }

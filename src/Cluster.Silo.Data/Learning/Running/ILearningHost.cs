@@ -70,7 +70,7 @@ internal sealed record HeldNotes([property: Id(0)] Guid Driver, [property: Id(1)
 internal sealed record WorkOrder(
     [property: Id(0)] Guid Training, [property: Id(1)] int Number, [property: Id(2)] byte[]? Work, [property: Id(3)] int[] Units)
 {
-    /// <summary>The silos to relay the order to. A release that lacks this field cannot unpack the work either.</summary>
+    /// <summary>The silos to relay the order to.</summary>
     [Id(4)]
     public WorkShare[]? Others { get; init; }
 }

@@ -124,13 +124,13 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
     /// <summary>The column that each numeric feature is made from.</summary>
     public string[] NumbersWith(DateFeature[] dates) => [.. Numbers, .. dates.Select(date => date.Column)];
 
-    /// <summary>Those of <see cref="Numbers"/> that held dates; null if none did, or an earlier version trained the model.</summary>
+    /// <summary>Those of <see cref="Numbers"/> that held dates; null if none did, or if an old model's file does not say.</summary>
     public string[]? Dates { get; init; }
 
     /// <summary>The numbers that marked missing values in training, such as -999. Predictions warn of them.</summary>
     public double[]? MissingNumbers { get; init; }
 
-    /// <summary>The training values of <see cref="Numbers"/> and <see cref="Categories"/>; null from an earlier version.</summary>
+    /// <summary>The training values of <see cref="Numbers"/> and <see cref="Categories"/>; null if the model's file lacks them.</summary>
     public SeenValues[]? Seen { get; init; }
 
     /// <summary>The format that decodes a file to all <see cref="Numbers"/>; null unless the model takes images or sounds.</summary>
@@ -162,7 +162,7 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
 /// <summary>A category column with its categories. The last one is empty if missing values are a category of their own.</summary>
 internal sealed record CategoryNames(string Name, string[] Categories)
 {
-    /// <summary>The strings that meant a missing value in training; null up to release 0.4.0.</summary>
+    /// <summary>The strings that meant a missing value in training; null in the models of 0.4.0 and earlier.</summary>
     public string[]? Markers { get; init; }
 
     /// <param name="column">The column of the training table.</param>
@@ -176,9 +176,7 @@ internal sealed record CategoryNames(string Name, string[] Categories)
 
     public string FeatureOf(int code) => $"{Name}={(Categories[code] is "" ? "(missing)" : Categories[code])}";
 
-    /// <summary>
-    /// Compatibility(0.4.0): Whether None in this column is missing. Earlier releases read it so, and their models keep their predictions.
-    /// </summary>
+    /// <summary>Whether None in this column is missing. The models without <see cref="Markers"/> were trained that way.</summary>
     public bool MissesNone(SourceColumn column) => Markers is null && column.HasUndeclaredNone && !Categories.Contains(CsvSettings.None);
 
     /// <summary>The model's code for each category of a table's column: NaN if it is missing, and -1 if it is unknown.</summary>

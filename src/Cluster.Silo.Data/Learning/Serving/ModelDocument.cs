@@ -69,20 +69,6 @@ internal sealed record ModelDocument
     /// <summary>How many of a network's numbers are weights. Its buffers follow them.</summary>
     public int Weights { get; init; }
 
-    /// <summary>
-    /// Compatibility(0.3.0): The oldest format that can hold a model. Earlier silos ignore unknown fields, but refuse a later format.
-    /// </summary>
-    public static int FormatOf(StoredModel model) => model switch
-    {
-        { Features.Encoder.HasPages: true } => 3,
-        { Features.Texts: { } texts } when texts.Vocabularies.Any(terms => terms.Rules.ByCharacter) => 3,
-        { Features.Dates.Length: > 0 } => 2,
-        { Features.Texts: not null } => 2,
-        { Names.Media: not null } => 2,
-        { Features.Reducers: [_, ..] } => 2,
-        _ => 1,
-    };
-
     public ModelDocument With(Preparation features) => this with
     {
         Dates = features.Dates.Length > 0 ? features.Dates : null,

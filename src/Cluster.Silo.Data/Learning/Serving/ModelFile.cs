@@ -32,7 +32,7 @@ internal static class ModelFile
             features = ReducerGraph.Add(graph, features, reducer);
         var document = new ModelDocument
         {
-            Format = ModelDocument.FormatOf(model),
+            Format = ModelDocument.NewestFormat,
             Kind = model.Model.GetType().Name,
             Report = report,
             Columns = model.Names,
@@ -64,8 +64,7 @@ internal static class ModelFile
                 document = document with { Outputs = trees.Model.Trees[0].Outputs };
                 break;
             case BoostingPredictor boosting:
-                var hasPages = model.Features.Encoder is { HasPages: true };
-                AddScores(BoostingGraph.Add(graph, features, boosting.Model, hasPages), boosting.Model.Loss.Classes);
+                AddScores(BoostingGraph.Add(graph, features, boosting.Model), boosting.Model.Loss.Classes);
                 document = document with { Boosting = boosting.Model.Loss };
                 break;
             case NetworkPredictor network:

@@ -20,8 +20,8 @@ internal sealed record BoundQuery(
     public IReadOnlyList<string?> TableWarnings { get; init; } = [];
 
     /// <summary>
-    /// Compatibility(0.4.0): Release 0.4.0 stored a view of the database postgresql in this form, without the types on which its casts
-    /// rely.
+    /// The warnings of its views and tables. The views that 0.4.0 stored for the database postgresql have the form below, and lack the
+    /// types on which their casts rely.
     /// </summary>
     public IEnumerable<string> Warnings => StreamViews.Select(view => view.Warning).Concat(TableWarnings).OfType<string>().Concat(
         from view in Views

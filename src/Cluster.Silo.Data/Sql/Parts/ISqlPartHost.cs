@@ -1,5 +1,5 @@
+using Cluster.Silo.Sql.Statements;
 using Cluster.Sql;
-using Cluster.Sql.Protocol;
 using Orleans.Concurrency;
 using Orleans.Services;
 
@@ -45,35 +45,20 @@ internal interface ISqlPartHost : IGrainService
 internal sealed record SqlPart(
     [property: Id(0)] Guid Id, [property: Id(1)] SqlQuestion Question, [property: Id(2)] IReadOnlyList<string> Columns,
     [property: Id(3)] string Slice, [property: Id(4)] int Neighbours,
-    [property: Id(5)] int Buckets, [property: Id(6)] int OnlyBucket, [property: Id(7)] IReadOnlyList<SqlPartRows> Reads, [property: Id(
-        8)] bool GivesResult)
+    [property: Id(5)] int Buckets, [property: Id(6)] int OnlyBucket, [property: Id(7)] IReadOnlyList<SqlPartRows> Reads,
+    [property: Id(8)] bool GivesResult)
 {
-    /// <summary>The query's <see cref="QueryInputs"/>, if it has any.</summary>
+    /// <summary>The question's <see cref="SqlQuestion.Inputs"/>, which are not serialized with it.</summary>
     [Id(9)]
     public byte[]? Inputs { get; init; }
 
-    /// <summary>
-    /// The tree of a part with inputs. Compatibility(0.2.0): Its question then has no text, so that an older silo fails instead of reading
-    /// a local folder with a table's name.
-    /// </summary>
+    /// <summary>Set if the part writes its rows for a statement.</summary>
     [Id(10)]
-    public string? Tree { get; init; }
+    public PartWrite? Write { get; init; }
 
-    /// <summary>A <see cref="Statements.PartWrite"/> as JSON, if the part writes its rows for a statement.</summary>
+    /// <summary>The files that the part must find on its disk.</summary>
     [Id(11)]
-    public string? Write { get; init; }
-
-    /// <summary>The <see cref="Parts.LocalInputs"/> as JSON. Silos of 0.3.0 and earlier neither send nor check them.</summary>
-    [Id(12)]
-    public string? LocalInputs { get; init; }
-
-    /// <summary>The part as it is sent.</summary>
-    public SqlPart Pack() => Question.Inputs is { } inputs
-        ? this with { Inputs = inputs.ToBytes(), Tree = Question.Text, Question = Question with { Text = "", Inputs = null } }
-        : this;
-
-    /// <summary>The question as it was before <see cref="Pack"/>.</summary>
-    public SqlQuestion Unpack() => Question with { Text = Tree ?? Question.Text, Inputs = QueryInputs.Read(Inputs) };
+    public LocalInputs? LocalInputs { get; init; }
 }
 
 /// <summary>The outcome of a query part: rows or an error.</summary>

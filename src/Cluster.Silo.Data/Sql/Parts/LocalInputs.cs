@@ -9,7 +9,8 @@ namespace Cluster.Silo.Sql.Parts;
 /// </summary>
 /// <param name="Files">The files.</param>
 /// <param name="Folders">Where the patterns of a statement found them. A query that only reads may include files that arrive later.</param>
-internal sealed record LocalInputs(IReadOnlyList<LocalFile> Files, IReadOnlyList<LocalFolder> Folders)
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.LocalInputs")]
+internal sealed record LocalInputs(LocalFile[] Files, LocalFolder[] Folders)
 {
     public static LocalInputs Of(QueryAnalysis query, string folder)
     {
@@ -40,6 +41,7 @@ internal sealed record LocalInputs(IReadOnlyList<LocalFile> Files, IReadOnlyList
 }
 
 /// <summary>A file on a silo's disk. Its length alone would not distinguish two exports with fields of a fixed width.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.LocalFile")]
 internal sealed record LocalFile(string Name, long? Bytes, long? ModifiedTicks)
 {
     public static LocalFile Find(string folder, string name) => new FileInfo(Path.Combine(folder, name)) is { Exists: true } file
@@ -48,6 +50,7 @@ internal sealed record LocalFile(string Name, long? Bytes, long? ModifiedTicks)
 }
 
 /// <summary>How many files of one kind a folder has. A part expands patterns again, and would load a file that only its silo has.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.LocalFolder")]
 internal sealed record LocalFolder(string Name, string Extension, int Files)
 {
     public static LocalFolder Find(string name, string extension) =>

@@ -15,11 +15,11 @@ namespace Cluster.Silo.Sql.Parts;
 /// <param name="localInputs">See <see cref="SqlPart.LocalInputs"/>.</param>
 /// <param name="hosts">The silos.</param>
 internal sealed class PartRun(
-    SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, string? localInputs, SiloCalls<ISqlPartHost> hosts)
+    SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, LocalInputs? localInputs, SiloCalls<ISqlPartHost> hosts)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The retry window for starting a part. It is short because silos of older versions never respond.</summary>
+    /// <summary>The retry window for starting a part. It is short because another silo can take the part without losing work.</summary>
     private static readonly CallRetries FirstRetries = new() { Within = TimeSpan.FromSeconds(3) };
 
     /// <summary>The retry window for a silo that runs a part or keeps its rows.</summary>
@@ -65,9 +65,13 @@ internal sealed class PartRun(
             {
                 var part = step.Parts[number];
                 var asked = new SqlPart(
-                    Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, TakesPieces = true, AsArrow = false },
-                    part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult).Pack();
-                asked = asked with { Write = part.Write, LocalInputs = localInputs };
+                    Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, AsArrow = false },
+                    part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult)
+                {
+                    Inputs = (part.Inputs ?? question.Inputs)?.ToBytes(),
+                    Write = part.Write,
+                    LocalInputs = localInputs,
+                };
                 if (await AskAsync(silo.SiloAddress, asked, ending.Token).ConfigureAwait(false) is not { } answer)
                 {
                     _open.Writer.TryWrite(number);

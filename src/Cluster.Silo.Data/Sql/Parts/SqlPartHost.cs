@@ -1,7 +1,5 @@
 using System.Text;
-using System.Text.Json;
 using Cluster.Silo.Compute;
-using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Sql.Protocol;
@@ -108,13 +106,13 @@ internal sealed class SqlPartHost(
     private async Task<Outcome> AnswerAsync(SqlPart part, CancellationToken stop)
     {
         var start = time.GetTimestamp();
+        var question = part.Question with { Inputs = QueryInputs.Read(part.Inputs) };
         try
         {
-            var write = part.Write is null ? null : JsonSerializer.Deserialize<PartWrite>(part.Write);
-            var (rows, error) = write is not null
+            var (rows, error) = part.Write is { } write
                 ? await write.RunAsync(WriteAsync, stores, stop)
-                : await workers.UseAsync(part.Unpack(), StoreAsync, message => (null, message), stop);
-            var fitsInAnswer = rows is { Bytes: [var length] } && (length <= FewBytes || write?.Inputs is not null);
+                : await workers.UseAsync(question, StoreAsync, message => (null, message), stop);
+            var fitsInAnswer = rows is { Bytes: [var length] } && (length <= FewBytes || part.Write is { RewritesFiles: true });
             byte[]? few = fitsInAnswer ? [] : null;
             while (few is not null && few.Length < rows!.Bytes[0])
                 few = [.. few, .. await rows.ReadAsync(0, few.Length)];
@@ -127,7 +125,7 @@ internal sealed class SqlPartHost(
         }
 
         Task<WorkerFrame> WriteAsync(Func<WorkerRequest, WorkerRequest> adapt) => workers.UseAsync(
-            part.Unpack(), (worker, request, ending) => AskAsync(part, worker, adapt(request), ending), QueryWorkers.Failure, stop);
+            question, (worker, request, ending) => AskAsync(part, worker, adapt(request), ending), QueryWorkers.Failure, stop);
 
         async Task<(HeldRows? Rows, string? Error)> StoreAsync(QueryWorker worker, WorkerRequest request, CancellationToken ending)
         {
@@ -154,8 +152,7 @@ internal sealed class SqlPartHost(
             stop);
 
         // Checking last also finds a file that was replaced while the part read it.
-        var local = part.LocalInputs is null ? null : JsonSerializer.Deserialize<LocalInputs>(part.LocalInputs);
-        if (local?.FindDifference(part.Question.Folder) is not { } difference)
+        if (part.LocalInputs?.FindDifference(part.Question.Folder) is not { } difference)
             return frame;
 
         if (frame.Kind == WorkerFrameKind.Stored)

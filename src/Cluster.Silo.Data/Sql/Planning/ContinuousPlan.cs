@@ -43,7 +43,7 @@ internal sealed record ContinuousPlan
     /// <summary>Partial columns for each of whose values <see cref="Final"/> can run separately, with exactly repeatable rows.</summary>
     public IReadOnlyList<string> StateKeys { get; init; } = [];
 
-    /// <summary>How the silos share the state. Null in the plans of version 0.3, and without a final step.</summary>
+    /// <summary>How the silos share the state. Null in the plans that 0.3.0 stored, and without a final step.</summary>
     public SpreadSteps? Spread { get; init; }
 
     /// <summary>Counts the rows of <see cref="SourceTable"/> that pass the first WHERE; null if all rows count as used.</summary>

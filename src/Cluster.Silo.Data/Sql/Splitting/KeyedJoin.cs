@@ -72,7 +72,7 @@ internal sealed class KeyedJoin
     /// <summary>The step that divides both tables.</summary>
     public SplitStep Sides(Sharing sharing, int buckets) => new(
         [.. _sides.SelectMany((side, i) => InputPart.Divide(side.Table.Files, sharing.Silos).Select(part => new QueryPart(
-            QueryTree.ToStatement(side.Rows(part, buckets)), [.. side.Columns, sharing.Bucket], part.Describe(side.Table.Files))
+            QueryTree.ToStatement(side.Rows(part, buckets)), [.. side.Columns, WorkerRequest.Bucket], part.Describe(side.Table.Files))
         {
             Slice = part.Slice?.ToText() ?? "",
             Table = StoredTable(i),
@@ -98,7 +98,7 @@ internal sealed class KeyedJoin
 
     /// <summary>Whether exchanging two Parquet tables costs less than reading the smaller one on each silo.</summary>
     private bool IsCheap(JoinedColumns columns, Sharing sharing) =>
-        sharing.Packs && columns.FiltersOnly(_sides) && columns.Tables.Sum(table => table.Files.Bytes) - Bytes < _sides[1].Table.Files.Bytes
+        columns.FiltersOnly(_sides) && columns.Tables.Sum(table => table.Files.Bytes) - Bytes < _sides[1].Table.Files.Bytes
         && _sides.Select(side => side.Table.Files)
             .All(files => files.CanPack && files.Bytes >= sharing.PartBytes && InputPart.Divide(files, sharing.Silos).Count > 1);
 

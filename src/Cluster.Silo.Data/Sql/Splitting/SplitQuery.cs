@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Cluster.Silo.Sql.Parts;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
@@ -21,8 +23,8 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <summary>Builds the alternative plan; null if the alternative is not to split.</summary>
     public Func<SplitQuery?>? Instead { get; init; }
 
-    /// <summary>The files that each part must find on its disk, as JSON.</summary>
-    public string? LocalInputs { get; init; }
+    /// <summary>The files that each part must find on its disk.</summary>
+    public LocalInputs? LocalInputs { get; init; }
 
     /// <summary>Splits a query if that is guaranteed to preserve its result.</summary>
     /// <param name="query">The query; its tree is changed.</param>
@@ -102,7 +104,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         {
             if (KeyShares.Split(query, values, table.Name, sharing) is not { } shares)
                 return null;
-            var prefersPackedRows = silos > KeyShares.FewSilos && sharing.Packs && table.Files.CanPack;
+            var prefersPackedRows = silos > KeyShares.FewSilos && table.Files.CanPack;
             return prefersPackedRows ? ByRows(query, values, table, parts, null, sharing) : shares;
         }
     }
@@ -114,7 +116,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         // Use as many buckets as input parts, so that both have about the same size.
         var buckets = InputPart.Count(join?.Bytes ?? table!.Files.Bytes, sharing.Silos);
         var regroup = steps.Keys.Count == 0 ? null : Regrouping.Create(query, steps, buckets, sharing);
-        var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets, sharing);
+        var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets);
         return new SplitQuery(
             join is null ? $"{table!.Name} was divided" : $"{join.Name} were divided by the key that joins them",
             join is null
@@ -138,12 +140,12 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
 
     /// <summary>Builds the parts of a step, adding a bucket column if their rows may be shuffled.</summary>
-    private sealed record Rows(Steps Steps, int Buckets, Sharing Sharing)
+    private sealed record Rows(Steps Steps, int Buckets)
     {
         public SplitStep Of(IReadOnlyList<(JsonObject Query, string Slice, string Reads, int Bucket)> parts) => new(
             [.. parts.Select(part => new QueryPart(
                 QueryTree.ToStatement(Buckets == 1 ? part.Query : part.Query.WithBucket(Steps.Columns, Steps.Keys, Buckets)),
-                Buckets == 1 ? Steps.Columns : [.. Steps.Columns, Sharing.Bucket],
+                Buckets == 1 ? Steps.Columns : [.. Steps.Columns, WorkerRequest.Bucket],
                 part.Reads)
             {
                 Slice = part.Slice,
@@ -161,14 +163,8 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
 /// <param name="ExchangesAll">Whether to split even where it rarely pays, such as in a join of small Parquet tables.</param>
 internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool ExchangesAll)
 {
-    /// <summary>Whether all silos can exchange packed rows, which cost far less than other formats.</summary>
-    public bool Packs { get; init; }
-
     /// <summary>The minimum input size of a part.</summary>
     public long PartBytes { get; init; }
-
-    /// <summary>The name of the column by which a part's rows are divided.</summary>
-    public string Bucket => Packs ? WorkerRequest.PackedBucket : WorkerRequest.Bucket;
 
     /// <summary>Builds the outer query around the last step's tree, if only a nested query is split.</summary>
     public Func<JsonObject, JsonObject>? Within { get; init; }
@@ -201,6 +197,9 @@ internal sealed record QueryPart(string Query, IReadOnlyList<string> Columns, st
     /// <summary>The table name under which the next step reads its rows.</summary>
     public string Table { get; init; } = WorkerRequest.StoredTable;
 
-    /// <summary>See <see cref="Parts.SqlPart.Write"/>.</summary>
-    public string? Write { get; init; }
+    /// <summary>Its inputs in stores, if they are not those of the whole query.</summary>
+    public QueryInputs? Inputs { get; init; }
+
+    /// <summary>See <see cref="SqlPart.Write"/>.</summary>
+    public PartWrite? Write { get; init; }
 }

@@ -30,7 +30,7 @@ internal sealed record TableSample(Guid Analysis, string Query, string Slice)
 
         // Compute the expected number of distinct groups in the sample, assuming equally frequent groups.
         var rowsPerPart = (double)file.Rows * table.Files.Bytes / file.Bytes / parts;
-        var many = Math.Max(sharing.FewRows, sharing.Packs && table.Files.CanPack ? rowsPerPart / Reduction : 0);
+        var many = Math.Max(sharing.FewRows, table.Files.CanPack ? rowsPerPart / Reduction : 0);
         var expected = Tree.Constant((long)(many * (1 - Math.Exp(-rows / many))));
         var part = PartOf(table.Files, file, null, rows);
         var areMany = Tree.Compare("COMPARE_GREATERTHANOREQUALTO", Tree.Call("count_star"), expected);

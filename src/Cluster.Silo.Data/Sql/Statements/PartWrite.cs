@@ -8,21 +8,14 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>
-/// The write request for one part of a statement. Compatibility(0.3.0): Sent as JSON, so that the message uses no type that older silos
-/// lack.
-/// </summary>
-/// <param name="Query">The tree of the query for the part's rows.</param>
+/// <summary>The write request for one part of a statement.</summary>
 /// <param name="Types">The columns that the whole query has, see <see cref="WorkerRequest.Types"/>.</param>
-/// <param name="Output">How the rows are written.</param>
-internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, QueryOutput Output)
+/// <param name="Output">How the rows are written, see <see cref="WorkerRequest.Output"/>. The part chooses the folder.</param>
+/// <param name="Table">Where the part uploads its files; null for a piece of a single file.</param>
+/// <param name="RewritesFiles">Whether the part rewrites files. Its query is then SQL text, and its report is always sent inline.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.PartWrite")]
+internal sealed record PartWrite(string[] Types, string Output, TableDestination? Table, bool RewritesFiles = false)
 {
-    /// <summary>Where the part uploads its files; null for a piece of a single file.</summary>
-    public TableDestination? Table { get; init; }
-
-    /// <summary>The inputs of a part that rewrites files. Its query is then SQL text, and its report is always sent inline.</summary>
-    public QueryInputs? Inputs { get; init; }
-
     /// <summary>Writes the rows. Returns a <see cref="PartReport"/>, followed by the piece if the output is a single file.</summary>
     /// <param name="ask">Adapts the part's request, and gives it to a worker.</param>
     /// <param name="stores">This silo's stores.</param>
@@ -33,15 +26,9 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
         try
         {
             using var staging = new StagingFolder();
-            var output = JsonSerializer.Serialize(Output with { Folder = staging.Files });
-            var answer = QueryWorkers.Answer(await ask(request => request with
-            {
-                Text = Query,
-                IsTree = Inputs is null,
-                Inputs = Inputs ?? request.Inputs,
-                Types = Types,
-                Output = output,
-            }).ConfigureAwait(false));
+            var output = JsonSerializer.Serialize(JsonSerializer.Deserialize<QueryOutput>(Output)! with { Folder = staging.Files });
+            var answer = QueryWorkers.Answer(
+                await ask(request => request with { IsTree = !RewritesFiles, Types = Types, Output = output }).ConfigureAwait(false));
             if (answer.Error is { } error)
                 return (null, error);
 

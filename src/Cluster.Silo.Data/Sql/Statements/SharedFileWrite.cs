@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
@@ -33,7 +34,11 @@ internal sealed class SharedFileWrite(QueryOutput output, StagingFolder staging)
         return (new WrittenRows([file], [], []), null);
     }
 
-    protected override PartWrite Adapt(PartWrite write, int index) => index > 0 && Output.Format == "csv"
-        ? write with { Output = Output with { Options = new Dictionary<string, string>(Output.Options) { ["HEADER"] = "false" } } }
-        : write;
+    protected override PartWrite WriteOf(int part, string[] types)
+    {
+        var piece = part > 0 && Output.Format == "csv"
+            ? Output with { Options = new Dictionary<string, string>(Output.Options) { ["HEADER"] = "false" } }
+            : Output;
+        return new PartWrite(types, JsonSerializer.Serialize(piece), Table: null);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
@@ -41,10 +42,10 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
     public Task DeleteExceptAsync(IReadOnlyList<TableFile> kept, CancellationToken stop) =>
         _hasParts ? table.DeleteExceptAsync(stores, kept, stop) : Task.CompletedTask;
 
-    protected override PartWrite Adapt(PartWrite write, int index)
+    protected override PartWrite WriteOf(int part, string[] types)
     {
         _hasParts = true;
-        return write with { Table = table };
+        return new PartWrite(types, JsonSerializer.Serialize(Output), table);
     }
 
     private static int CountPartitions(IEnumerable<TableFile> files) =>

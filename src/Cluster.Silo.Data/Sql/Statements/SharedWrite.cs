@@ -19,9 +19,7 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
     public bool CanWrite(SplitStep step, string merge) =>
         IsDivisible && step.GivesResult && !QueryTree.Root(merge).Items("modifiers").Any();
 
-    /// <summary>
-    /// Returns the step with parts that write. Compatibility(0.3.0): They have no query for an older silo, which therefore fails them.
-    /// </summary>
+    /// <summary>Returns the step with parts that write.</summary>
     public SplitStep Plan(SplitStep step, string merge, IReadOnlyList<string> types) => step with
     {
         Parts = [.. step.Parts.Select((part, index) =>
@@ -30,15 +28,14 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
             var query = QueryTree.Root(merge).DeepClone().AsObject();
             var columns = new JsonArray([.. part.Columns.Select(name => (JsonNode)name)]);
             query["from_table"] = Tree.Subquery(QueryTree.Root(part.Query).DeepClone(), WorkerRequest.StoredTable, columns);
-            var write = new PartWrite(QueryTree.ToStatement(query), types, output);
-            return part with { Query = "", Write = JsonSerializer.Serialize(Adapt(write, index)) };
+            return part with { Query = QueryTree.ToStatement(query), Write = WriteOf(index, [.. types]) };
         })],
     };
 
     /// <summary>Combines the parts' outputs in order. Returns the written rows, or the reason why one silo must write them.</summary>
     public abstract Task<(WrittenRows? Rows, string? Obstacle)> CombineAsync(IReadOnlyList<string> paths, CancellationToken stop);
 
-    protected abstract PartWrite Adapt(PartWrite write, int index);
+    protected abstract PartWrite WriteOf(int part, string[] types);
 
     protected static PartReport ReadReport(string path) => JsonSerializer.Deserialize<PartReport>(File.ReadAllBytes(path))!;
 }

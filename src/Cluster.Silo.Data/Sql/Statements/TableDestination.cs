@@ -8,13 +8,17 @@ namespace Cluster.Silo.Sql.Statements;
 /// <summary>The table to which one attempt at a statement uploads files, from any silo.</summary>
 /// <param name="Location">The table's folder.</param>
 /// <param name="Schema">Its columns; null if it gets those of the query.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.TableDestination")]
 internal sealed record TableDestination(string Location, TableSchema? Schema)
 {
     /// <summary>Marks the names of the attempt's files.</summary>
+    [Id(0)]
     public string Tag { get; init; } = TablePartitions.NewTag();
 
+    [Id(1)]
     public IReadOnlyList<string> PartitionBy { get; init; } = [];
 
+    [Id(2)]
     public IReadOnlyList<string> NotNull { get; init; } = [];
 
     public static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>

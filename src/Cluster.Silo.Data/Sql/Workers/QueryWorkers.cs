@@ -15,9 +15,6 @@ internal sealed class QueryWorkers(
     IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null, FileStores? stores = null, FileCache? cache = null)
     : IDisposable
 {
-    /// <summary>Orleans sends messages of up to 100 MB.</summary>
-    private const int MaxInOneMessage = 64 << 20;
-
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ClusterSqlOptions _options = options.Value;
@@ -133,7 +130,7 @@ internal sealed class QueryWorkers(
         Output = question.Output ?? "",
         DecimalColumns = question.DecimalColumns ?? [],
         MaxRows = question.MaxRows,
-        MaxResultBytes = question.TakesPieces ? _options.MaxResultBytes : Math.Min(_options.MaxResultBytes, MaxInOneMessage),
+        MaxResultBytes = _options.MaxResultBytes,
         MemoryBytes = _options.MemoryBytes,
         SpillBytes = _options.SpillBytes,
         CopyBytes = _options.CopyBytes,

@@ -70,7 +70,7 @@ internal sealed record LargeModelTask([property: Id(0)] LearningTask Task) : Lea
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadTask")]
 internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [property: Id(1)] TableOptions Options) : LearningTask
 {
-    /// <summary>Set if the only path is a folder of images. An earlier silo ignores this, and refuses the files as binary.</summary>
+    /// <summary>Set if the only path is a folder of images.</summary>
     [Id(2)]
     public ImageOptions? Images { get; init; }
 
@@ -142,35 +142,6 @@ internal sealed record TableRows(
 {
     /// <summary>The name of any query's rows.</summary>
     public const string QueryName = "the query";
-
-    // Compatibility(0.3.0): A silo that forwards a call drops unknown fields.
-    // This sentinel column name travels in Dropped, which all silos know.
-    private const string NeedsRevision = "\0revision";
-    private const string NeedsSecondRevision = "\0revision 2";
-
-    /// <summary>The <see cref="ReadResult.Revision"/> of the silo that read the table.</summary>
-    [Id(4)]
-    public int Revision { get; init; }
-
-    /// <summary>Compatibility(0.3.0): False after a silo of revision 1 has forwarded the task.</summary>
-    [Id(5)]
-    public bool IsIntact { get; init; }
-
-    /// <summary>Compatibility(0.3.0): Whether the task had a new setting that an older silo dropped in transit.</summary>
-    public bool HasLostSettings =>
-        (Revision == 0 && Dropped.Contains(NeedsRevision)) || (!IsIntact && Dropped.Contains(NeedsSecondRevision));
-
-    /// <summary>Marks the rows as needing a feature, or throws if the table's silos would ignore it. Does nothing for null.</summary>
-    public TableRows Require(string? feature, int revision = 1)
-    {
-        if (feature is not null && Revision < revision)
-        {
-            throw new LearningFailedException(
-                $"The silo that read this table does not support {feature}. Update all silos, and read the table again.");
-        }
-        var mark = revision == 1 ? NeedsRevision : NeedsSecondRevision;
-        return feature is null ? this : this with { Dropped = [.. Dropped, mark], IsIntact = true };
-    }
 }
 
 /// <summary>One side of a split or fold, or the rows that have a value in a column.</summary>
@@ -215,17 +186,10 @@ internal sealed record LearningAnswer(
 internal abstract record LearningResult;
 
 /// <summary>The result of a <see cref="ReadTask"/>.</summary>
-/// <remarks>
-/// Only the build that wrote <c>Source</c> can open it, so <c>Revision</c> determines which settings a task on this table may have.
-/// </remarks>
+/// <remarks>Only the build that wrote <c>Source</c> can open it.</remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadResult")]
-internal sealed record ReadResult(
-    [property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows, [property: Id(3)] int Revision)
-    : LearningResult
-{
-    /// <summary>The revision of this build.</summary>
-    public const int Newest = 3;
-}
+internal sealed record ReadResult([property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows)
+    : LearningResult;
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>
 /// <param name="Model">The model as an ONNX file.</param>
@@ -251,9 +215,5 @@ internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : Learnin
 
 /// <summary>The result of a <see cref="PredictTask"/>, in row order. A classifier's predictions are class indexes.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
-internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult
-{
-    /// <summary>Compatibility(0.3.0): Null from a silo of an earlier version.</summary>
-    [Id(2)]
-    public string[]? Warnings { get; init; }
-}
+internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width, [property: Id(2)] string[] Warnings)
+    : LearningResult;

@@ -10,8 +10,6 @@ public sealed record DateEncoder : PipelineStep
     /// <summary>Gets the features to add. The default is year, month, day, weekday and hour.</summary>
     [Id(0)]
     public DateParts Parts { get; init; } = DateParts.Year | DateParts.Month | DateParts.Day | DateParts.Weekday | DateParts.Hour;
-
-    internal override string? NewFeature => nameof(DateEncoder);
 }
 
 /// <summary>The features that a <see cref="DateEncoder"/> can add. They are numbered as in pandas.</summary>

@@ -32,19 +32,6 @@ internal static class SettingValue
         }
     }
 
-    /// <summary>Rounds or widens a value to a primitive type. A value that does not fit is left for <see cref="Convert"/>.</summary>
-    public static object Cast(object value, Type type)
-    {
-        try
-        {
-            return type.IsPrimitive ? System.Convert.ChangeType(value, type, CultureInfo.InvariantCulture) : value;
-        }
-        catch (Exception e) when (e is InvalidCastException or OverflowException)
-        {
-            return value;
-        }
-    }
-
     // Scikit-learn's name for the default.
     private static string? WordForNull(PropertyInfo property) => property.Name switch
     {

@@ -21,6 +21,4 @@ public sealed record MultinomialNB : Estimator, IWeighted
     public string? SampleWeight { get; init; }
 
     internal override bool IsClassifier => true;
-
-    internal override string NewFeature => nameof(MultinomialNB);
 }

@@ -83,8 +83,4 @@ public sealed record TfidfVectorizer : PipelineStep
 
     [Id(3)]
     internal double EncodedMaxDf { get; private init; } = double.PositiveInfinity;
-
-    internal override string NewFeature => nameof(TfidfVectorizer);
-
-    internal override bool UsesCharacters => Analyzer != TextAnalyzer.Word;
 }

@@ -10,6 +10,4 @@ public abstract record UnsupervisedEstimator : Estimator
     private protected UnsupervisedEstimator()
     {
     }
-
-    internal override string NewFeature => GetType().Name;
 }

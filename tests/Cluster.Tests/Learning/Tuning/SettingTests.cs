@@ -43,40 +43,16 @@ public sealed class SettingTests
     }
 
     [Fact]
-    public void Grid_TakesWhatItsFirstReleaseTook()
+    public void Grid_TakesTheSameValuesAsWithSetting()
     {
-        var search = new GridSearch(new SVC()) { ["Degree"] = [2.5, 3.0m], ["Gamma"] = ["scale", 1] };
+        var search = new GridSearch(new SVC()) { ["Degree"] = [2, 3.0], ["Gamma"] = ["scale", 1] };
 
-        Assert.Throws<ArgumentException>(() => search["Degree"] = [1e20]);
+        Assert.StartsWith("Degree cannot be '2.5'", Assert.Throws<ArgumentException>(() => search["Degree"] = [2.5]).Message);
     }
 
     [Fact]
     public void EverySetting_ButArrays_CanBeGivenAsText() => Assert.Equal(
         ["Init", "StateDict"], Settings().Where(setting => !Values(setting).Any()).Select(setting => setting.Name).Distinct().Order());
-
-    [Fact]
-    public void EverySetting_ThatReleasedSilosWouldIgnore_DeclaresItself()
-    {
-        var released = File.ReadAllText(Path.Combine(Repository.Root, "src", "Cluster", "PublicAPI.Shipped.txt"));
-        string[] onlyWithEarlyStopping = [nameof(NeuralNet.ValidationFraction), nameof(NeuralNet.NIterNoChange), nameof(NeuralNet.Tol)];
-
-        Assert.Empty(
-            from setting in Settings()
-            let step = setting.ReflectedType!
-            where !released.Contains($"{step}.{setting.Name}.init") && !released.Contains($"{step.BaseType}.{setting.Name}.init")
-            where step.BaseType != typeof(NeuralNet) || !onlyWithEarlyStopping.Contains(setting.Name)
-            where Values(setting).Any(value => IsSilent(setting, value))
-            select $"{step.Name}.{setting.Name}");
-
-        static bool IsSilent(PropertyInfo setting, object? value)
-        {
-            var type = setting.ReflectedType!;
-            var step = (PipelineStep)Activator.CreateInstance(type, type.IsSubclassOf(typeof(NeuralNet)) ? ["network"] : [])!;
-            var isDefault = Equals(value, setting.GetValue(step));
-            setting.SetValue(step, value);
-            return !isDefault && step.NewFeature is null;
-        }
-    }
 
     private static IEnumerable<PropertyInfo> Settings() => typeof(PipelineStep).Assembly.GetExportedTypes()
         .Where(step => step.IsSubclassOf(typeof(PipelineStep)) && !step.IsAbstract).Except([typeof(Pipeline), typeof(ColumnTransformer)])

@@ -131,34 +131,6 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
     public async Task StratifiedSplit_RowWithoutPeers_IsNamed(string last, string words) => await AssertRefusedAsync(
         words, new SVC(), (await ReadAsync(Write("x,y", "1,a", "2,a", "3,b", "4,b", $"5,{last}"))).StratifiedSplit("y", 2).Train);
 
-    [Fact]
-    public async Task TableOfAnEarlierSilo_RefusesWhatThatWouldIgnore()
-    {
-        var read = await ReadAsync(Write("x,y", "1,a", "2,b"));
-        var table = new LearningTable(read.Work, read.Selected with { Revision = 0 }, read.Schema, read.Rows);
-
-        await FitAsync(new SVC(), table);
-        await AssertRefusedAsync("does not support weights", new Pipeline(new SVC { ClassWeight = ClassWeight.Balanced }), table);
-        var dates = new ColumnTransformer { ["x"] = [new DateEncoder()] };
-        await AssertRefusedAsync("does not support DateEncoder", new Pipeline(dates, new SVC()), table);
-        Assert.Throws<LearningFailedException>(() => table.StratifiedSplit("y"));
-    }
-
-    [LongFact]
-    public async Task Weights_ThatAnEarlierGatewayDrops_FailTheTraining()
-    {
-        await using var silos = await LearningCluster.StartAsync(1, configureClient: client => client.AddOutgoingGrainCallFilter(call =>
-        {
-            if (call.Request.GetArgumentCount() > 0 && call.Request.GetArgument(0) is FitTask fit)
-                call.Request.SetArgument(0, fit with { Train = fit.Train with { Revision = 0 }, Estimator = new SVC() });
-            return call.Invoke();
-        }));
-        var table = await silos.Client.Learning.ReadAsync(Write("x,y", "1,a", "2,b"), cancellationToken: Token);
-
-        await FitAsync(new SVC(), table);
-        await AssertRefusedAsync("Update all silos", new SVC { ClassWeight = ClassWeight.Balanced }, table);
-    }
-
     private static Estimator Weighted(Estimator estimator) => estimator.WithRandomState(1).WithSetting("SampleWeight", "w");
 
     // Several blocks, three classes of different sizes, and some rows without weight.

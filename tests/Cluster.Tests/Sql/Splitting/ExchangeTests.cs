@@ -46,26 +46,6 @@ public sealed class ExchangeTests(ExchangingCluster cluster) : InputTests(cluste
         Assert.InRange(bytes.Max(), 1, bytesPerRow * Rows / Fixture.SiloCount);
     }
 
-    [LongFact]
-    public async Task Rows_BesideASiloThatCannotUnpack_TravelAsParquet()
-    {
-        var started = 0;
-        await using var mixed = new SplittingCluster
-        {
-            Services = services =>
-            {
-                if (Interlocked.Increment(ref started) == 1)
-                    services.Remove(services.Single(one => !one.IsKeyedService && one.ImplementationType == typeof(PackingSilos)));
-            },
-        };
-        await mixed.InitializeAsync();
-
-        var (plan, bytes) = await MeasureAsync(mixed, Join);
-
-        Assert.Contains("the key that joins them", plan.Reason, StringComparison.Ordinal);
-        Assert.InRange(bytes.Sum(), 12 * Rows, long.MaxValue);
-    }
-
     [LongTheory]
     [InlineData("BOOLEAN: true, false", "TINYINT: -128, 127", "UTINYINT: 0, 255", "SMALLINT: -32768, 32767", "USMALLINT: 1, 65535",
         "INTEGER: -2147483648, 2147483647", "UINTEGER: 1, 4294967295", "BIGINT: -9223372036854775808, 9223372036854775807",

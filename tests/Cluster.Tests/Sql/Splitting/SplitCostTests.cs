@@ -51,16 +51,15 @@ public sealed class SplitCostTests(SplittingCluster cluster) : InputTests(cluste
     }
 
     [LongTheory]
-    [InlineData("a.delay > 0", true, 0, true)]
-    [InlineData("a.delay > 0", false, 0, false)]
-    [InlineData("a.delay > 0", true, 1 << 20, false)]
-    [InlineData("a.tags = b.tags", true, 0, false)]
-    [InlineData("a.id IN (SELECT 7)", true, 0, false)]
-    public async Task ParquetJoin_ByDefault_IsExchangedWhereThatIsCheap(string condition, bool packs, long partBytes, bool isExchanged)
+    [InlineData("a.delay > 0", 0, true)]
+    [InlineData("a.delay > 0", 1 << 20, false)]
+    [InlineData("a.tags = b.tags", 0, false)]
+    [InlineData("a.id IN (SELECT 7)", 0, false)]
+    public async Task ParquetJoin_ByDefault_IsExchangedWhereThatIsCheap(string condition, long partBytes, bool isExchanged)
     {
         var query = await AnalyseAsync($"SELECT count(*) FROM 'trips' a, 'trips/*.parquet' b WHERE a.id = b.id AND {condition}");
 
-        var split = SplitQuery.Create(query, new Sharing(6, 1, 1000, ExchangesAll: false) { Packs = packs, PartBytes = partBytes }, out _);
+        var split = SplitQuery.Create(query, new Sharing(6, 1, 1000, ExchangesAll: false) { PartBytes = partBytes }, out _);
 
         Assert.Equal(isExchanged, split?.SharedSteps.Count == 2);
     }

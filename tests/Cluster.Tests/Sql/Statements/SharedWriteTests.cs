@@ -166,20 +166,18 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     [LongTheory]
-    [InlineData("older silo", "its parts gave no answer")]
-    [InlineData("other store", "the store main is not the same on all silos")]
-    [InlineData("read-only store", "is read-only")]
-    public async Task Part_OnASiloThatDiffers_LeavesTheWriteToOneSilo(string difference, string reason)
+    [InlineData("main/elsewhere", "the store main is not the same on all silos")]
+    [InlineData("data/tables", "is read-only")]
+    public async Task Part_OnASiloThatDiffers_LeavesTheWriteToOneSilo(string folder, string reason)
     {
         _cluster.OnPart = (call, part) =>
         {
-            var write = difference switch
+            if (part.Write is { Table: { } table } write && part.Slice.Contains("\"To\":null", StringComparison.Ordinal))
             {
-                "older silo" => null,
-                "other store" => part.Write?.Replace("main/tables", "main/elsewhere", StringComparison.Ordinal),
-                _ => part.Write?.Replace("main/tables", "data/tables", StringComparison.Ordinal),
-            };
-            call.Request.SetArgument(0, part.Slice.Contains("\"To\":null", StringComparison.Ordinal) ? part with { Write = write } : part);
+                table = table with { Location = table.Location.Replace("main/tables", folder, StringComparison.Ordinal) };
+                call.Request.SetArgument(0, part with { Write = write with { Table = table } });
+            }
+
             return call.Invoke();
         };
 

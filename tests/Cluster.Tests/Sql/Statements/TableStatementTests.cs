@@ -249,12 +249,12 @@ public sealed class TableStatementTests(SqlCluster cluster)
         var question = new SqlQuestion(create.Text, create.ParameterBytes(), QueryFiles.Folder, 1);
 
         var refusal = await Assert.ThrowsAsync<SqlFailedException>(() => cluster.Client.Sql.QueryAsync(create, Token));
-        var ofOldClient = await ClusterSql.PollAsync(wait => grain.RunAsync(question, wait, Token), Token);
+        var direct = await ClusterSql.PollAsync(wait => grain.RunAsync(question, wait, Token), Token);
         question = question with { Text = "SELECT 1", Output = "{}", Number = 1 };
         var withOutput = await ClusterSql.PollAsync(wait => grain.RunAsync(question, wait, Token), Token);
 
         Assert.Contains("ExecuteAsync", refusal.Message, StringComparison.Ordinal);
-        Assert.StartsWith("Only queries are answered", ofOldClient.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Only queries are answered", direct.Error, StringComparison.Ordinal);
         Assert.Equal([[1]], SqlTable.Read(withOutput.Table!).Rows);
         Assert.Null(await cluster.FindAsync("queried"));
     }

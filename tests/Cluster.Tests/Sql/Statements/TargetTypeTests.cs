@@ -144,7 +144,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     }
 
     [LongFact]
-    public async Task Export_ForDecimals_HasTextOnlyForLongNumbers()
+    public async Task Export_ForDecimals_HasText()
     {
         var query = SqlQuery.FromText($"FROM '{Write("csv", Day)}'");
 
@@ -152,7 +152,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
 
         var file = Write("parquet", "");
         File.Copy(rows.Path.Replace("store://main", cluster.StoreFolder, StringComparison.Ordinal), file, overwrite: true);
-        Assert.Equal("DOUBLE,12345678901234.5678", await cluster.RowsAsync($"SELECT typeof(version), amount FROM '{file}' WHERE id = 1"));
+        Assert.Equal("VARCHAR,12345678901234.5678", await cluster.RowsAsync($"SELECT typeof(version), amount FROM '{file}' WHERE id = 1"));
     }
 
     [LongFact]

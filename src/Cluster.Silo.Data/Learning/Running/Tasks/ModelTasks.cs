@@ -15,10 +15,10 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
     public FitResult Open(OpenTask task)
     {
         var (model, report) = ModelFile.Open(task.Model, learner.Services.Networks);
-        // Compatibility(0.3.0): Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again
+        // The files of 0.3.0 and earlier have trees for two classes in a form that ONNX Runtime misreads. Saving the model again
         // repairs its file.
         var hasTwoClasses = model.Model is TreeClassPredictor { Model.Trees: [{ Outputs: 2 }, ..] };
-        // They also wrote one spelling of each boolean.
+        // They also have only one spelling of each boolean.
         var hasBooleans = model is { Names.Seen: null, Model: not NetworkPredictor }
             && model.Names.Categories.Any(column => column.Categories.Any(text => bool.TryParse(text, out _)));
         return new(hasTwoClasses || hasBooleans ? ModelFile.Write(model, report) : task.Model, report);
@@ -114,9 +114,7 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         var predictions = (Predictions?)await learner.ComputeAsync(workers, work, source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
         return new PredictResult(
-            rows is null ? values : [.. Learner.Places(rows).SelectMany(place => values[(place * width)..((place + 1) * width)])], width)
-        {
-            Warnings = await WarningsAsync(view, model.Names, count),
-        };
+            rows is null ? values : [.. Learner.Places(rows).SelectMany(place => values[(place * width)..((place + 1) * width)])], width,
+            await WarningsAsync(view, model.Names, count));
     }
 }

@@ -16,15 +16,13 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
             () => TableSource.FindAsync(task, learner.Services, workers, isEdgeList: false, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await learner.ComputeAsync(workers, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
-        return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows, ReadResult.Newest);
+        return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows);
     }
 
     public async Task<CountResult> CountAsync(CountTask task) => new((await OpenAsync(task.Rows)).Rows[^1].Places!.Length);
 
     public async Task<OpenTable> OpenAsync(TableRows rows)
     {
-        if (rows.HasLostSettings)
-            throw new TableException("The call passed through a silo that does not support its settings. Update all silos.");
         var table = new OpenTable(Open(rows), [], rows.Dropped);
         await Task.Run(() => learner.Services.Files.CheckRead(table.Source.Files.Select(file => file.File.Path)), cancellationToken);
         if (table.Source.Media is { } folder)
@@ -55,7 +53,7 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
         var found = (MediaFindings)(await learner.ComputeAsync(workers, new MediaSurvey(source), source))!;
         source = source with { Warnings = [.. source.Warnings, .. await Task.Run(() => found.ToWarnings(path), cancellationToken)] };
         var packed = await Task.Run(() => LearningServices.Packer.ToBytes(source), cancellationToken);
-        return new ReadResult(packed, source.Media!.ToSchema() with { FileWarnings = source.Warnings }, source.Rows, ReadResult.Newest);
+        return new ReadResult(packed, source.Media!.ToSchema() with { FileWarnings = source.Warnings }, source.Rows);
     }
 
     private async Task<int[]> FindMissingAsync(OpenTable table, string name) =>

@@ -70,7 +70,7 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
         if (!Enum.IsDefined(options.Norm))
             throw new TableException($"Norm is {options.Norm}. Use L2, L1 or None.");
         var rules = new TermRules(options.Lowercase, fewest, max, options.Binary, options.SublinearTf, (RowNorm)options.Norm);
-        return new VocabularyPass(column, rules with { ByCharacter = options.UsesCharacters })
+        return new VocabularyPass(column, rules with { ByCharacter = options.Analyzer != TextAnalyzer.Word })
         {
             MinDf = Bound(options.EncodedMinDf, nameof(options.MinDf)),
             MaxDf = Bound(options.EncodedMaxDf, nameof(options.MaxDf)),

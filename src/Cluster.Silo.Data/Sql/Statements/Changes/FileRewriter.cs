@@ -16,10 +16,9 @@ namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Applies a list of changes to the files that they touch. All silos rewrite files side by side.</summary>
 internal sealed class FileRewriter(
-    QueryWorkers workers, FileStores stores, SiloCalls<ISqlPartHost> hosts, IClusterManifestProvider manifests, ILocalSiloDetails self,
-    IOptions<ClusterSqlOptions> options)
+    QueryWorkers workers, FileStores stores, SiloCalls<ISqlPartHost> hosts, ILocalSiloDetails self, IOptions<ClusterSqlOptions> options)
 {
-    private static readonly SqlQuestion Blank = new("", new byte[sizeof(int)], "", int.MaxValue, TakesPieces: true);
+    private static readonly SqlQuestion Blank = new("", new byte[sizeof(int)], "", int.MaxValue);
 
     /// <summary>Adds the old and the new files to an edit.</summary>
     public async Task ApplyAsync(ChangeRun run, ChangeQueries queries, IReadOnlyList<TableFile> changes, CancellationToken stop)
@@ -78,15 +77,14 @@ internal sealed class FileRewriter(
     {
         // The margin keeps a file that has grown a little in one piece.
         var output = run.Destination.Filling(new() { FileBytes = options.Value.FileBytes * 3 / 2 });
-        var write = new PartWrite(query, [], output) { Table = run.Destination, Inputs = inputs };
-        return new("", [], reads) { Write = JsonSerializer.Serialize(write) };
+        var write = new PartWrite([], JsonSerializer.Serialize(output), run.Destination, RewritesFiles: true);
+        return new(query, [], reads) { Inputs = inputs, Write = write };
     }
 
     private async Task<(List<TableFile>, IReadOnlyList<SqlPlanPart>)> RunAsync(List<QueryPart> parts, CancellationToken stop)
     {
         var own = new ClusterMember(self.SiloAddress, SiloStatus.Active, self.Name);
-        var others = hosts.ActiveMembers
-            .Where(silo => !silo.SiloAddress.Equals(own.SiloAddress) && PackingSilos.AreAll([silo], manifests.Current)).ToList();
+        var others = hosts.ActiveMembers.Where(silo => !silo.SiloAddress.Equals(own.SiloAddress)).ToList();
         while (parts.Count > 0)
         {
             // With two parts at a time, a silo transfers one file while it rewrites another.
