@@ -46,7 +46,7 @@ internal sealed class OnnxFile
 
     private static T[] NumbersOf<T>(IEnumerable<ProtoField> tensor)
         where T : struct =>
-            MemoryMarshal.Cast<byte, T>((tensor.FirstOrDefault(field => field.Number == 9).Bytes ?? default).Span).ToArray();
+            MemoryMarshal.Cast<byte, T>((tensor.FirstOrDefault(field => field.Number == 9).Bytes ?? default).AsSpan()).ToArray();
 
     private static InvalidDataException Lacking(string name) => new($"The file lacks '{name}'. It was changed since it was saved.");
 

@@ -66,10 +66,8 @@ internal sealed class OnnxGraph
 
     public string AddConstant(string[] values)
     {
-        var (name, tensor) = (NewName(), new ProtoWriter().Numbers(1, [values.Length]).Number(2, (long)OnnxType.Text));
-        foreach (var value in values)
-            tensor.Text(6, value);
-        _graph.Message(5, tensor.Text(8, name));
+        var name = NewName();
+        _graph.Message(5, new ProtoWriter().Numbers(1, [values.Length]).Number(2, (long)OnnxType.Text).Text(6, values).Text(8, name));
         return name;
     }
 
@@ -141,12 +139,7 @@ internal sealed class OnnxGraph
 
     private void AddNode(string operation, string[] inputs, string[] results, string domain, OnnxAttribute[] attributes)
     {
-        var node = new ProtoWriter();
-        foreach (var input in inputs)
-            node.Text(1, input);
-        foreach (var result in results)
-            node.Text(2, result);
-        node.Text(4, operation).Text(7, domain);
+        var node = new ProtoWriter().Text(1, inputs).Text(2, results).Text(4, operation).Text(7, domain);
         foreach (var attribute in attributes)
             node.Message(5, attribute.Content);
         _graph.Message(1, node);
@@ -155,7 +148,7 @@ internal sealed class OnnxGraph
     private string AddConstant(string name, OnnxType type, ReadOnlySpan<byte> values, long[] shape)
     {
         _names.Add(name);
-        _graph.Message(5, new ProtoWriter().Numbers(1, shape).Number(2, (long)type).Text(8, name).Bytes(9, values));
+        _graph.Message(5, new ProtoWriter().Numbers(1, shape).Number(2, (long)type).Text(8, name).Bytes(9, values.ToArray()));
         return name;
     }
 
@@ -181,16 +174,17 @@ internal readonly record struct OnnxAttribute(ProtoWriter Content)
 
     public static OnnxAttribute Of(string name, IEnumerable<long> values) => new(Begin(name, 7).Numbers(8, values));
 
-    public static OnnxAttribute Of(string name, IEnumerable<string> values)
-    {
-        var content = Begin(name, 8);
-        foreach (var value in values)
-            content.Text(9, value);
-        return new OnnxAttribute(content);
-    }
+    public static OnnxAttribute Of(string name, IEnumerable<string> values) => new(Begin(name, 8).Text(9, values));
 
-    public static OnnxAttribute Of(string name, int count, IEnumerable<double> values) => new(Begin(name, 4).Message(
-        5, new ProtoWriter().Numbers(1, [count]).Number(2, (long)OnnxType.Double).Text(8, name).Doubles(9, values)));
+    public static OnnxAttribute Of(string name, int count, IEnumerable<double> values)
+    {
+        var bytes = new byte[count * sizeof(double)];
+        var doubles = MemoryMarshal.Cast<byte, double>(bytes.AsSpan());
+        foreach (var (index, value) in values.Index())
+            doubles[index] = value;
+        var tensor = new ProtoWriter().Numbers(1, [count]).Number(2, (long)OnnxType.Double).Text(8, name).Bytes(9, bytes);
+        return new OnnxAttribute(Begin(name, 4).Message(5, tensor));
+    }
 
     // The type is a value of ONNX's AttributeType enum.
     private static ProtoWriter Begin(string name, long type) => new ProtoWriter().Text(1, name).Number(20, type);

@@ -40,8 +40,8 @@ internal static class OnnxLabels
         if (tensor.Message.FirstOrDefault(field => field.Number == 9).Bytes is not { } raw)
             return Numbers(tensor.Message, type == Int32 ? 5 : 7);
         return type == Int32
-            ? Array.ConvertAll(MemoryMarshal.Cast<byte, int>(raw.Span).ToArray(), label => (long)label)
-            : MemoryMarshal.Cast<byte, long>(raw.Span).ToArray();
+            ? Array.ConvertAll(MemoryMarshal.Cast<byte, int>(raw.AsSpan()).ToArray(), label => (long)label)
+            : MemoryMarshal.Cast<byte, long>(raw.AsSpan()).ToArray();
     }
 
     private static long[] Numbers(IEnumerable<ProtoField> message, int number) =>

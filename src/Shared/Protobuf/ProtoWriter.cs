@@ -1,108 +1,80 @@
-using System.Buffers;
-using System.Text;
+using Google.Protobuf;
+using static Google.Protobuf.WireFormat;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Writes a message of Protocol Buffers, field by field.</summary>
-/// <remarks>A model may take a gigabyte and is nested deeply, so a message shares large parts with those inside it.</remarks>
+/// <summary>Collects the fields of a Protocol Buffers message.</summary>
+/// <remarks>A model may take a gigabyte and is nested deeply, so a message shares its bytes with those inside it.</remarks>
 internal sealed class ProtoWriter
 {
+    private const int BufferBytes = 256;
+
+    /// <summary>A long field is cut into chunks, because a growing buffer would leave several times its size as garbage.</summary>
     private const int ChunkBytes = 32 << 10;
 
     private readonly List<ReadOnlyMemory<byte>> _chunks = [];
-    private ArrayBufferWriter<byte> _bytes = new();
 
-    private long Length => _chunks.Sum(chunk => (long)chunk.Length) + _bytes.WrittenCount;
+    private int Length => _chunks.Sum(chunk => chunk.Length);
 
     public byte[] ToArray()
     {
-        var all = new byte[Length];
-        var rest = all.AsMemory();
-        foreach (var chunk in _chunks.Append(_bytes.WrittenMemory))
-        {
-            chunk.CopyTo(rest);
-            rest = rest[chunk.Length..];
-        }
-
-        return all;
+        var all = new MemoryStream(Length);
+        _chunks.ForEach(chunk => all.Write(chunk.Span));
+        return all.GetBuffer();
     }
 
     /// <summary>Bytes that are encoded already. They must not change afterwards.</summary>
     public ProtoWriter Encoded(ReadOnlyMemory<byte> encoded)
     {
-        if (encoded.Length < ChunkBytes)
-            return Write(encoded.Span);
-        EndChunk();
         _chunks.Add(encoded);
         return this;
     }
 
-    public ProtoWriter Number(int field, long value) => Varint((ulong)field << 3).Varint((ulong)value);
+    public ProtoWriter Number(int field, long value) => Write(field, WireType.Varint, [value], (output, one) => output.WriteInt64(one));
 
-    public ProtoWriter Single(int field, float value)
-    {
-        const int FourBytes = 5;
-        return Varint((ulong)field << 3 | FourBytes).Write(BitConverter.GetBytes(value));
-    }
+    public ProtoWriter Single(int field, float value) => Write(field, WireType.Fixed32, [value], (output, one) => output.WriteFloat(one));
 
-    public ProtoWriter Bytes(int field, ReadOnlySpan<byte> value) => Begin(field, value.Length).Write(value);
+    /// <summary>A string, or a repeated one.</summary>
+    public ProtoWriter Text(int field, params IEnumerable<string> values) =>
+        Write(field, WireType.LengthDelimited, values, (output, one) => output.WriteString(one));
 
-    public ProtoWriter Text(int field, string value) => Bytes(field, Encoding.UTF8.GetBytes(value));
+    /// <summary>A repeated number, packed.</summary>
+    public ProtoWriter Numbers(int field, IEnumerable<long> values) =>
+        Message(field, new ProtoWriter().Write(values, (output, one) => output.WriteInt64(one)));
+
+    /// <summary>Bytes that must not change afterwards.</summary>
+    public ProtoWriter Bytes(int field, byte[] value) => Message(field, new ProtoWriter().Encoded(value));
 
     public ProtoWriter Message(int field, ProtoWriter message)
     {
-        Begin(field, message.Length);
-        foreach (var chunk in message._chunks)
-            Encoded(chunk);
-        return Encoded(message._bytes.WrittenMemory);
-    }
-
-    /// <summary>A repeated number.</summary>
-    public ProtoWriter Numbers(int field, IEnumerable<long> values)
-    {
-        var packed = new ProtoWriter();
-        foreach (var value in values)
-            packed.Varint((ulong)value);
-        return Message(field, packed);
-    }
-
-    /// <summary>Writes packed doubles in their in-memory representation.</summary>
-    public ProtoWriter Doubles(int field, IEnumerable<double> values)
-    {
-        var packed = new ProtoWriter();
-        Span<byte> bytes = stackalloc byte[sizeof(double)];
-        foreach (var value in values)
-        {
-            BitConverter.TryWriteBytes(bytes, value);
-            packed.Write(bytes);
-        }
-
-        return Message(field, packed);
-    }
-
-    private ProtoWriter Begin(int field, long length) => Varint((ulong)field << 3 | ProtoField.Length).Varint((ulong)length);
-
-    private ProtoWriter Varint(ulong value)
-    {
-        for (; value >= 128; value >>= 7)
-            Write([(byte)(value | 128)]);
-        return Write([(byte)value]);
-    }
-
-    private ProtoWriter Write(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes.IsEmpty)
-            return this;
-        if (_bytes.WrittenCount >= ChunkBytes)
-            EndChunk();
-        bytes.CopyTo(_bytes.GetSpan(bytes.Length));
-        _bytes.Advance(bytes.Length);
+        Write(field, WireType.LengthDelimited, [message.Length], (output, length) => output.WriteLength(length));
+        _chunks.AddRange(message._chunks);
         return this;
     }
 
-    private void EndChunk()
+    private ProtoWriter Write<T>(int field, WireType type, IEnumerable<T> values, Action<CodedOutputStream, T> write) =>
+        Write(values, (output, value) =>
+        {
+            output.WriteTag(field, type);
+            write(output, value);
+        });
+
+    private ProtoWriter Write<T>(IEnumerable<T> values, Action<CodedOutputStream, T> write)
     {
-        _chunks.Add(_bytes.WrittenMemory);
-        _bytes = new();
+        var bytes = new MemoryStream();
+        using (var output = new CodedOutputStream(bytes, BufferBytes))
+        {
+            foreach (var value in values)
+            {
+                write(output, value);
+                if (bytes.Length >= ChunkBytes)
+                {
+                    Encoded(bytes.ToArray());
+                    bytes.SetLength(0);
+                }
+            }
+        }
+
+        return Encoded(bytes.ToArray());
     }
 }

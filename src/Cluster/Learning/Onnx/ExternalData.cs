@@ -66,7 +66,7 @@ internal static class ExternalData
         + "as 'cluster learning publish' does, or export one file: torch.onnx.export(..., external_data=False)."));
 
     // Null if the message has no external tensor.
-    private static ProtoWriter? Rewrite(ReadOnlyMemory<byte> message, Part part, int depth, Func<Dictionary<string, string>, byte[]> read)
+    private static ProtoWriter? Rewrite(ArraySegment<byte> message, Part part, int depth, Func<Dictionary<string, string>, byte[]> read)
     {
         if (depth > MaxDepth)
             throw new InvalidDataException("Its graphs are nested too deeply.");
@@ -89,7 +89,7 @@ internal static class ExternalData
         return changed?.Encoded(message[copied..]);
     }
 
-    private static ProtoWriter? RewriteTensor(ReadOnlyMemory<byte> tensor, Func<Dictionary<string, string>, byte[]> read)
+    private static ProtoWriter? RewriteTensor(ArraySegment<byte> tensor, Func<Dictionary<string, string>, byte[]> read)
     {
         if (!ProtoField.Read(tensor).Any(field => field is { Number: Location, Value: not 0 }))
             return null;
@@ -103,7 +103,7 @@ internal static class ExternalData
             place += field.Size;
         }
 
-        return embedded.Message(RawData, new ProtoWriter().Encoded(read(entries)));
+        return embedded.Bytes(RawData, read(entries));
     }
 
     private static Part? Inner(Part part, int field) => (part, field) switch
