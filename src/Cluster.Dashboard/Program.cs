@@ -35,7 +35,7 @@ app.UseAuthentication();
 app.UseAuthorization();
 app.UseAntiforgery();
 app.UseMiddleware<OrleansPagesMiddleware>();
-app.UseMiddleware<UnknownFieldsMiddleware>();
+app.UseMiddleware<UnknownParametersMiddleware>();
 
 app.MapGroup("").AllowAnonymous().ExcludeFromDescription().MapDefaultEndpoints();
 app.MapStaticAssets().AllowAnonymous();

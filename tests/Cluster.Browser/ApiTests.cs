@@ -194,7 +194,7 @@ public sealed class ApiTests(RunningCluster cluster)
     [Fact]
     public async Task Scale_WithoutACount_IsRefusedForThat()
     {
-        var refused = await cluster.Http.PutAsJsonAsync("api/resources/silo/replicas", new { replicas = 4 }, Cancel);
+        var refused = await cluster.Http.PutAsJsonAsync("api/resources/silo/replicas", new { }, Cancel);
 
         Assert.Contains("'count'", await DetailAsync(refused, HttpStatusCode.BadRequest), StringComparison.Ordinal);
     }

@@ -168,7 +168,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
     public async Task Api_AskedForWhatIsWrong_SaysWhatWouldBeRight(string method, string url, string says)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), url);
-        request.Content = method == "PUT" ? JsonContent.Create(new { value = "x" }) : null;
+        var isWrite = method == "PUT" && !url.Contains("/lease/", StringComparison.Ordinal);
+        request.Content = isWrite ? JsonContent.Create(new { value = "x" }) : null;
 
         Assert.Contains(
             says, await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);

@@ -53,58 +53,45 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
 
     [Theory]
     [InlineData("PUT", "/api/registers/x", """{"value":null}""")]
-    [InlineData("PUT", "/api/registers/x", """{"Value":"120","name":"x"}""")]
+    [InlineData("PUT", "/api/registers/x", """{"Value":"120"}""")]
     [InlineData("POST", "/api/sagas", """{"kind":"order"}""")]
     [InlineData("POST", "/api/sagas/x/retry", """{"reason":"why"}""")]
     [InlineData("POST", "/api/sagas/x/cancel", """{"reason":"why","step":null,"by":null}""")]
     [InlineData("POST", "/api/locks/x/break", """{"reason":"why"}""")]
     [InlineData("POST", "/api/register-drill", """{"cutOff":["silo-1"]}""")]
-    public async Task Call_WithoutItsOptionalFieldsOrWithAnExplicitNull_IsPassedOn(string method, string path, string body) =>
+    [InlineData("POST", "/api/streams/x/rewind?TO=2026-01-01", "{}")]
+    [InlineData("POST", "/api/sagas", """{"kind":"order","state":{"own":1}}""")]
+    [InlineData("POST", "/api/streams/x/events", """{"own":1}""")]
+    [InlineData("PUT", "/api/file?path=store://main/a.json", """{"own":1}""")]
+    public async Task Call_WithoutItsOptionalFieldsOrWithJsonOfItsOwn_IsPassedOn(string method, string path, string body) =>
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await SendAsync(method, path, JsonNode.Parse(body)!)).Status);
 
     [Theory]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","ttl":1}""", "'timeToLiveSeconds' in the body")]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","time_to_live_ms":1}""", "'timeToLiveSeconds' in the body")]
-    [InlineData("PUT", "/api/registers/x?ttl=1", """{"value":"1"}""", "'timeToLiveSeconds' in the body")]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","expectedVersion":"1"}""", "If-Match")]
-    [InlineData("POST", "/api/registers/x/lease", """{"value":"1","ttl":300}""", "'seconds' in the body")]
-    [InlineData("POST", "/api/registers/x/lease", """{"value":"1","timeToLiveSeconds":300}""", "'seconds' in the body")]
-    [InlineData("POST", "/api/sagas", """{"kind":"Sleep","input":{}}""", "'state' in the body")]
-    [InlineData("POST", "/api/sagas/x/signal", """{"name":"go","data":1}""", "'payload' in the body")]
-    [InlineData("POST", "/api/sql", """{"query":"SELECT 1","maxRwos":1}""", "'maxRows' in the body")]
-    [InlineData("POST", "/api/locks/x/acquire?semaphore=true", "{}", "exclusive locks")]
-    [InlineData("POST", "/api/locks/x/break", """{"reason":"why","semaphore":true}""", "'semaphore' in the query")]
-    [InlineData("POST", "/api/streams/x/rewind", """{"to":"2026-01-01"}""", "'to' in the query")]
-    [InlineData("GET", "/api/jobs?status=Failed", "{}", "'state' in the query")]
-    public async Task Call_WithAMistakenField_IsRefusedWithTheRightOne(string method, string path, string body, string remedy)
+    [InlineData("PUT", "/api/registers/x", """{"value":"1","ttl":1}""", "field 'ttl'. This call takes the fields value, timeToLiveSeconds")]
+    [InlineData("PUT", "/api/registers/x", """{"value":"1","ttl":null}""", "field 'ttl'")]
+    [InlineData("PUT", "/api/registers/x", """{"value":"1","level":"Strong"}""", "field 'level'")]
+    [InlineData("PUT", "/api/registers/x", """{"value":"1","my größe":1}""", "field 'my größe'")]
+    [InlineData("PUT", "/api/registers/x?ttl=1", """{"value":"1"}""", "parameter 'ttl'. This call takes the query parameters level.")]
+    [InlineData("PUT", "/api/registers/x?name=y", """{"value":"1"}""", "parameter 'name'")]
+    [InlineData("POST", "/api/sql", """{"query":"SELECT 1","maxRwos":1}""", "field 'maxRwos'")]
+    [InlineData("POST", "/api/models/x/predict-file", """{"output":"/a.csv","options":{"seperator":";"}}""", "field 'options.seperator'")]
+    [InlineData("POST", "/api/locks/x/acquire?semaphore=true", "{}", "parameter 'semaphore'. This call takes no query parameters.")]
+    [InlineData("POST", "/api/streams/x/rewind", """{"to":"2026-01-01"}""", "field 'to'. This call takes no body, and the query")]
+    [InlineData("DELETE", "/api/registers/x", """{"ifVersion":"1"}""", "field 'ifVersion'")]
+    [InlineData("GET", "/api/file?pth=/a", "{}", "parameter 'pth'")]
+    public async Task Call_WithAnUnknownName_IsRefusedWithThatName(string method, string path, string body, string expected)
     {
         var (status, detail) = await SendAsync(method, path, JsonNode.Parse(body)!);
 
         Assert.Equal(HttpStatusCode.BadRequest, status);
-        Assert.Contains(remedy, detail, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("PUT", "/api/registers/x?_=1", """{"value":"1","grüße":1}""", "_, gr%C3%BC%C3%9Fe")]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","ttl":1,"timeToLiveSeconds":1}""", "ttl")]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","ttl":null}""", "ttl")]
-    [InlineData("PUT", "/api/registers/x", """{"value":"1","version":"1","level":"Strong","type":"a"}""", "version, level, type")]
-    [InlineData("POST", "/api/locks/x/renew", """{"name":"x","lease":"a","seconds":10}""", "name, seconds")]
-    [InlineData("POST", "/api/locks/x/acquire?semaphore=false", "{}", "semaphore")]
-    [InlineData("POST", "/api/streams/x/events", """{"input":1}""", "")]
-    [InlineData("PUT", "/api/file?path=store://main/a.json", """{"paths":1}""", "")]
-    public async Task Call_WithOtherUnknownFields_IsPassedOnAndReportsThem(string method, string path, string body, string ignored)
-    {
-        using var answer = await RequestAsync(method, path, JsonNode.Parse(body));
-
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, ignored), (answer.StatusCode, Ignored(answer)));
+        Assert.Contains($"has the unknown {expected}", detail, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("iso-8859-1", """{"value":"Köln"}""", HttpStatusCode.ServiceUnavailable)]
     [InlineData("iso-8859-1", """{"value":"Köln","ttl":1}""", HttpStatusCode.BadRequest)]
     [InlineData("utf-8", """{"value":"Köln"}""", HttpStatusCode.BadRequest)]
-    [InlineData("utf-8", """{"value":"1","note":"\ud83d"}""", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("utf-8", """{"value":"1","grüße":1}""", HttpStatusCode.BadRequest)]
     public async Task Body_InLatin1_IsReadByItsCharset(string charset, string body, HttpStatusCode status)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, "/api/registers/x");
@@ -118,7 +105,7 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
     }
 
     [Fact]
-    public async Task EveryCall_WithAllItsFieldsAndAnUnknownParameter_ReportsOnlyThat()
+    public async Task EveryCall_WithAllItsParametersAndAnUnknownOne_IsRefusedForThatOne()
     {
         using var described = await dashboard.GetAsync("/openapi/v1.json", LoneDashboard.Token);
         var document = (await described.Content.ReadFromJsonAsync<JsonNode>(Cancel))!;
@@ -127,19 +114,16 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
             foreach (var (method, call) in methods!.AsObject())
             {
                 var query = (call!["parameters"]?.AsArray() ?? []).Where(parameter => (string?)parameter!["in"] == "query")
-                    .Select(parameter => $"&{parameter!["name"]}=1");
-                var schema = (string?)call["requestBody"]?["content"]!["application/json"]?["schema"]!["$ref"];
-                var body = schema is null ? null : document["components"]!["schemas"]![schema.Split('/')[^1]] as JsonObject;
-                using var answer = await RequestAsync(
-                    method, $"{Placeholder().Replace(path, "x")}?unrelated=1{string.Concat(query)}", body?["properties"]);
+                    .Select(parameter => $"{parameter!["name"]}=1&");
+                var url = $"{Placeholder().Replace(path, "x")}?{string.Concat(query)}unrelated=1";
+                var (status, detail) = await SendAsync(method, url, body: null);
 
-                Assert.Equal((method, path, "unrelated"), (method, path, Ignored(answer)));
+                Assert.Equal(
+                    (method, path, HttpStatusCode.BadRequest, "The query has the unknown parameter 'unrelated'"),
+                    (method, path, status, detail?.Split('.')[0]));
             }
         }
     }
-
-    private static string Ignored(HttpResponseMessage answer) =>
-        answer.Headers.TryGetValues("Ignored-Fields", out var names) ? names.Single() : "";
 
     private static JsonNode ValueFor(JsonNode schema) => schema["type"]!.ToJsonString() switch
     {
@@ -151,17 +135,12 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
     [GeneratedRegex(@"\{\w+\}")]
     private static partial Regex Placeholder();
 
-    private async Task<(HttpStatusCode Status, string? Detail)> SendAsync(string method, string path, JsonNode body)
-    {
-        using var answer = await RequestAsync(method, path, body);
-        return (answer.StatusCode, (string?)(await answer.Content.ReadFromJsonAsync<JsonNode>(Cancel))!["detail"]);
-    }
-
-    private async Task<HttpResponseMessage> RequestAsync(string method, string path, JsonNode? body)
+    private async Task<(HttpStatusCode Status, string? Detail)> SendAsync(string method, string path, JsonNode? body)
     {
         using var request = new HttpRequestMessage(HttpMethod.Parse(method), path);
         request.Content = body is null ? null : JsonContent.Create(body);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", LoneDashboard.Token);
-        return await dashboard.Http.SendAsync(request, Cancel);
+        using var answer = await dashboard.Http.SendAsync(request, Cancel);
+        return (answer.StatusCode, (string?)(await answer.Content.ReadFromJsonAsync<JsonNode>(Cancel))!["detail"]);
     }
 }

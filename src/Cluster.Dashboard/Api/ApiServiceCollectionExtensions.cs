@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Microsoft.OpenApi;
 
 namespace Cluster.Dashboard.Api;
@@ -9,9 +8,11 @@ internal static class ApiServiceCollectionExtensions
     /// <summary>Adds the HTTP API's services: enums as strings, problem details and the OpenAPI document.</summary>
     public static IServiceCollection AddApi(this IServiceCollection services)
     {
-        services.ConfigureHttpJsonOptions(json => json.SerializerOptions.Converters.Add(new JsonStringEnumConverter()));
-        services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolver =
-            json.SerializerOptions.TypeInfoResolver!.WithAddedModifier(ModelEndpoints.RefuseUnknownOptions));
+        services.ConfigureHttpJsonOptions(json =>
+        {
+            json.SerializerOptions.Converters.Add(new JsonStringEnumConverter());
+            json.SerializerOptions.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        });
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
         services.AddProblemDetails();
         services.AddExceptionHandler<ProblemHandler>();

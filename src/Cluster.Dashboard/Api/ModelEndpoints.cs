@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Learning;
@@ -37,13 +36,6 @@ internal static class ModelEndpoints
             .WithName("PredictFile")
             .WithSummary("Predict files, a table or a query, and write the rows to a file; returns when the file is complete")
             .ProducesProblem(StatusCodes.Status400BadRequest);
-    }
-
-    /// <summary>A misspelled option of a table would change the predictions unnoticed.</summary>
-    public static void RefuseUnknownOptions(JsonTypeInfo type)
-    {
-        if (type.Type == typeof(TableOptions))
-            type.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
     }
 
     private static async Task<Ok<IReadOnlyList<PublishedModel>>> ListAsync(
@@ -118,7 +110,6 @@ internal static class ModelEndpoints
 /// <param name="Drop">The columns not to copy.</param>
 /// <param name="Options">How the files are written, where that cannot be detected.</param>
 /// <param name="Spreadsheet">Whether strings such as =1+1 and 007 get an apostrophe, so that a spreadsheet keeps them as text.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record PredictFile(
     [property: JsonRequired] string Output, string[]? Paths = null, string? Table = null, string? Query = null, string[]? Keep = null,
     string[]? Drop = null, TableOptions? Options = null, bool Spreadsheet = false);

@@ -102,10 +102,11 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         if (Missing().Match(json.Message) is { Success: true } missing && body is not null)
             return $"The body lacks {missing.Groups[1].Value}. This call takes the fields {FieldsOf(body)}.";
 
+        // The path of a name with special characters is $['my name'].
+        var name = json.Path?.TrimStart('$', '.', '[', '\'').TrimEnd(']', '\'') ?? "";
         if (json.Message.Contains("could not be mapped to any .NET member", StringComparison.Ordinal) && body is not null)
-            return $"The body has the unknown field '{json.Path?.TrimStart('$', '.')}'. This call takes the fields {FieldsOf(body)}.";
+            return $"The body has the unknown field '{name}'. This call takes the fields {FieldsOf(body)}.";
 
-        var name = json.Path?.TrimStart('$', '.') ?? "";
         var property = body?.GetProperties().FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.PropertyType;
         return property is { IsEnum: true }
             ? $"The value of '{name}' is not one of {string.Join(", ", Enum.GetNames(property))}."

@@ -4,14 +4,13 @@ using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>How to acquire a lock. Other fields are refused.</summary>
+/// <summary>How to acquire a lock.</summary>
 /// <param name="RequestId">
 /// A new random UUID for each acquisition. If the response is lost, retry with the same ID to get the same lease.
 /// </param>
 /// <param name="WaitSeconds">How long to wait for the lock: 0 to 300. With 0, the default, it tries once.</param>
 /// <param name="Owner">The holder's name in lock listings; by default the user's name.</param>
 /// <param name="LeaseSeconds">How long the lease lasts without a renewal: 1 to 3600. By default Cluster:Locks:Lease.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal record AcquireLock(string? RequestId = null, double WaitSeconds = 0, string? Owner = null, double? LeaseSeconds = null)
 {
     /// <exception cref="ArgumentException">A time is out of range.</exception>
@@ -31,10 +30,9 @@ internal record AcquireLock(string? RequestId = null, double WaitSeconds = 0, st
         : throw new ArgumentException($"{field} is {seconds}; it must be from {min} to {max}.");
 }
 
-/// <summary>How to acquire permits of a semaphore. Other fields are refused.</summary>
+/// <summary>How to acquire permits of a semaphore.</summary>
 /// <param name="Limit">The semaphore's total number of permits. All its users must agree on it.</param>
 /// <param name="Permits">The number of permits to acquire.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AcquirePermits([property: JsonRequired] int Limit, int Permits = 1) : AcquireLock;
 
 /// <summary>The lease to renew or release.</summary>

@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>An intervention in all unfinished sagas that match. Other fields are refused, because a typo would select more sagas.</summary>
+/// <summary>An intervention in all unfinished sagas that match.</summary>
 /// <param name="Reason">The reason, for each saga's audit trail.</param>
 /// <param name="By">The operator's name.</param>
 /// <param name="Search">Only sagas whose ID contains this text.</param>
@@ -12,7 +12,6 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Attention">Only sagas that need an operator's attention.</param>
 /// <param name="From">Only sagas that were started at this time or later.</param>
 /// <param name="To">Only sagas that were started before this time.</param>
-[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record MendSagas(
     [property: JsonRequired] string Reason, string? By = null, string? Search = null, string? Kind = null, SagaState? State = null,
     bool Attention = false, DateTimeOffset? From = null, DateTimeOffset? To = null)
