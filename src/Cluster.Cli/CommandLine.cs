@@ -102,21 +102,9 @@ internal sealed class CommandLine(Terminal terminal)
         }
     }
 
-    /// <summary>Scripts call some commands in loops. Those do not wait until all others are built, unless an error needs them.</summary>
     private ParseResult Parse(string[] args)
     {
-        Command? frequent = args.FirstOrDefault() switch
-        {
-            "register" or "registers" => new RegisterCommand(),
-            "lock" or "locks" => new LockCommand(),
-            "status" => new StatusCommand(),
-            _ => null,
-        };
-        var parsed = frequent is null ? null : CreateRoot(new CommandGroup("", [frequent])).Parse(args, Parsing);
-        if (parsed is { Errors.Count: 0 })
-            return parsed;
-
-        parsed = Root.Parse(args, Parsing);
+        var parsed = Root.Parse(args, Parsing);
         return BackupsCommand.FromSingular(parsed) is { } plural ? Root.Parse(plural, Parsing) : parsed;
     }
 

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Cluster.Cli;
 
-using var profile = StartupProfile.Start(args);
 try
 {
     return await new CommandLine(Terminal.OfProcess()).RunAsync(args);
