@@ -50,12 +50,12 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(ScoreDocument))]
 [JsonSerializable(typeof(IReadOnlyList<PublishedModel>))]
 [JsonSerializable(typeof(RegisterAdviceDocument))]
-[JsonSerializable(typeof(RegisterDocument))]
-[JsonSerializable(typeof(RegisterEventDocument))]
-[JsonSerializable(typeof(RegisterLeaseDocument))]
+[JsonSerializable(typeof(RegisterRead))]
+[JsonSerializable(typeof(RegisterEvent))]
+[JsonSerializable(typeof(RegisterLeased))]
 [JsonSerializable(typeof(RegisterInUse))]
 [JsonSerializable(typeof(IReadOnlyList<RegisterInUse>))]
-[JsonSerializable(typeof(RegisterWriteDocument))]
+[JsonSerializable(typeof(RegisterWritten))]
 [JsonSerializable(typeof(IReadOnlyList<ResourceStatus>))]
 [JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaKind>))]
@@ -91,8 +91,10 @@ internal sealed partial class CliJson : JsonSerializerContext
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         Converters =
         {
+            new JsonStringEnumConverter<ConsistencyKind>(),
             new JsonStringEnumConverter<JobState>(),
             new JsonStringEnumConverter<LockMode>(),
+            new JsonStringEnumConverter<PrefixEventKind>(),
             new JsonStringEnumConverter<RegisterType>(),
             new JsonStringEnumConverter<SagaOperation>(),
             new JsonStringEnumConverter<SagaState>(),

@@ -56,7 +56,7 @@ internal static class DashboardRead
     private static RegisterValue<AnyValue>? Parse(JsonElement read, string name)
     {
         // A URL cannot carry every name.
-        if (!read.TryGetProperty("versionsBehind", out var behind) || Text("name") != name)
+        if (Text("name") != name)
             return null;
 
         // The API does not distinguish null from a value without a text form.
@@ -64,7 +64,7 @@ internal static class DashboardRead
         if (exists && Text("value") is null)
             return null;
 
-        var stale = read.GetProperty("staleSeconds");
+        var (stale, behind) = (read.GetProperty("staleSeconds"), read.GetProperty("versionsBehind"));
         return new RegisterValue<AnyValue>
         {
             Exists = exists,

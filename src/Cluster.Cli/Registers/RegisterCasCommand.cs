@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -40,7 +41,7 @@ internal sealed class RegisterCasCommand : CliCommand
             throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterText.Found(name, result.Current)}.");
 
         if (context.Json)
-            context.WriteDocument(RegisterDocument.From(name, result.Current), CliJson.Documents.RegisterDocument);
+            context.WriteDocument(RegisterRead.From(name, result.Current), CliJson.Documents.RegisterRead);
         else
             context.WriteLine($"Wrote {RegisterNameArgument.Display(name)}: version {result.Current.Version}.");
 

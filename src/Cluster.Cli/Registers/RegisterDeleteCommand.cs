@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -44,7 +45,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
             : await register.DeleteAsync(level.Level, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument(RegisterWriteDocument.From(name, deleted, level.Session), CliJson.Documents.RegisterWriteDocument);
+            context.WriteDocument(RegisterWritten.From(name, deleted, level.Session), CliJson.Documents.RegisterWritten);
         }
         else
         {

@@ -1,5 +1,6 @@
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -40,7 +41,7 @@ internal sealed class RegisterGetCommand : CliCommand
 
         if (context.Json)
         {
-            context.WriteDocument(RegisterDocument.From(name, read, level.Session), CliJson.Documents.RegisterDocument);
+            context.WriteDocument(RegisterRead.From(name, read, level.Session), CliJson.Documents.RegisterRead);
             return read.Exists ? ExitCode.Ok : ExitCode.Failed;
         }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -44,8 +45,8 @@ internal sealed class RegisterHoldCommand : CliCommand
 
         if (context.Json)
         {
-            var document = new RegisterLeaseDocument(name, lease.Id, lease.Duration.TotalSeconds);
-            context.WriteJsonLine(document, CliJson.Lines.RegisterLeaseDocument);
+            var document = new RegisterLeased(name, lease.Id, lease.Duration.TotalSeconds);
+            context.WriteJsonLine(document, CliJson.Lines.RegisterLeased);
         }
         else
         {

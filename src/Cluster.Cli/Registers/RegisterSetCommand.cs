@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -40,7 +41,7 @@ internal sealed class RegisterSetCommand : CliCommand
             .WriteAsync(context.Arguments.GetRequiredValue(_value), level.Level, ttl, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument(RegisterWriteDocument.From(name, written, level.Session), CliJson.Documents.RegisterWriteDocument);
+            context.WriteDocument(RegisterWritten.From(name, written, level.Session), CliJson.Documents.RegisterWritten);
         }
         else
         {

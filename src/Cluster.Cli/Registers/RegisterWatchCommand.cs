@@ -1,5 +1,6 @@
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -27,7 +28,7 @@ internal sealed class RegisterWatchCommand : CliCommand
         {
             if (context.Json)
             {
-                context.WriteJsonLine(RegisterDocument.From(name, value), CliJson.Lines.RegisterDocument);
+                context.WriteJsonLine(RegisterRead.From(name, value), CliJson.Lines.RegisterRead);
             }
             else
             {

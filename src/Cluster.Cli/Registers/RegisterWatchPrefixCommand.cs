@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -30,7 +31,7 @@ internal sealed class RegisterWatchPrefixCommand : CliCommand
         {
             if (context.Json)
             {
-                context.WriteJsonLine(RegisterEventDocument.From(change), CliJson.Lines.RegisterEventDocument);
+                context.WriteJsonLine(RegisterEvent.From(change), CliJson.Lines.RegisterEvent);
             }
             else
             {

@@ -89,12 +89,12 @@ internal static partial class RegisterEndpoints
             return TypedResults.Problem(
                 $"Register {name} is absent.",
                 statusCode: StatusCodes.Status404NotFound,
-                extensions: new Dictionary<string, object?> { ["register"] = RegisterRead.From(name, read) });
+                extensions: new Dictionary<string, object?> { ["register"] = RegisterRead.From(name, read, operation.Session) });
         }
 
         return context.Request.Headers.IfNoneMatch == ETag(read.Version)
             ? TypedResults.StatusCode(StatusCodes.Status304NotModified)
-            : TypedResults.Ok(RegisterRead.From(name, read));
+            : TypedResults.Ok(RegisterRead.From(name, read, operation.Session));
     }
 
     private static async Task<Results<Ok<RegisterWritten>, ProblemHttpResult>> WriteAsync(
@@ -108,7 +108,7 @@ internal static partial class RegisterEndpoints
         {
             var written = await register.WriteAsync(request.Value, operation.Level, request.TimeToLive, cancellationToken);
             Answer(context, written.Version, operation.Session);
-            return TypedResults.Ok(RegisterWritten.From(name, written));
+            return TypedResults.Ok(RegisterWritten.From(name, written, operation.Session));
         }
 
         RequireStrong(operation.Level);
@@ -130,7 +130,7 @@ internal static partial class RegisterEndpoints
 
         var deleted = await register.DeleteAsync(operation.Level, cancellationToken);
         Answer(context, deleted.Version, operation.Session);
-        return TypedResults.Ok(RegisterWritten.From(name, deleted));
+        return TypedResults.Ok(RegisterWritten.From(name, deleted, operation.Session));
     }
 
     private static void RequireStrong(ConsistencyLevel level)

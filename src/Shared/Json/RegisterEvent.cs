@@ -1,6 +1,6 @@
 using Cluster.Registers;
 
-namespace Cluster.Dashboard.Api;
+namespace Cluster.Shared;
 
 /// <summary>One event of a watched prefix.</summary>
 /// <param name="Kind">What happened. Listed says that the events so far are a complete listing.</param>
