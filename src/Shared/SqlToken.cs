@@ -22,6 +22,14 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
 {
     public int End => Start + Text.Length;
 
+    /// <summary>The text without its quotes.</summary>
+    public string Value => Unquoted(Text);
+
+    /// <summary>Removes the single or double quotes around a text, if it has any.</summary>
+    public static string Unquoted(string text) => text is [('\'' or '"') and var quote, .. var inner, var last] && last == quote
+        ? inner.Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal)
+        : text;
+
     /// <summary>Reads the tokens of a text, without white space and comments.</summary>
     public static IEnumerable<SqlToken> Read(string text)
     {

@@ -92,7 +92,7 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
     {
         try
         {
-            var query = SqlQuery.FromText($"DESCRIBE FROM {QuerySource.Identifier(view.Name)}");
+            var query = SqlQuery.FromText($"DESCRIBE FROM {SqlText.Identifier(view.Name)}");
             var columns = (await client.Sql.QueryAsync(query, cancellationToken)).Rows;
             return view with { Columns = [.. columns.Select(column => ($"{column[0]}", $"{column[1]}", true))] };
         }

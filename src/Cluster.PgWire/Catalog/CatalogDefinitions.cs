@@ -44,7 +44,7 @@ internal static partial class CatalogDefinitions
             "EMPTY" => $"SELECT {Column().Replace(body, "NULL::$2 AS $1")} WHERE false",
             var json => $"SELECT unnest(from_json({json}::VARCHAR, '[{{{Column().Replace(body, "\"$1\": \"$2\"")}}}]'), max_depth := 2)",
         };
-        var words = Token.Of(sql).Select(token => token.Text).ToHashSet();
+        var words = Tokens.Of(sql).Select(token => token.Text).ToHashSet();
         return entry.Groups["name"].Captures.Select(name => new Definition(name.Value, sql, words));
     }
 

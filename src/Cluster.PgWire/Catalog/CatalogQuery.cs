@@ -4,7 +4,7 @@ namespace Cluster.PgWire;
 /// Translates a query of PostgreSQL's catalog into an equivalent DuckDB query. The relations become a WITH clause and the functions are
 /// expanded in place, so silos run an ordinary query.
 /// </summary>
-internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
+internal sealed class CatalogQuery(List<SqlToken> tokens, bool isPostgres)
 {
     private const int MaxDepth = 64;
     private const int MaxLength = 256 << 10;
@@ -14,7 +14,7 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
 
     public static bool Applies(Statement statement)
     {
-        var tokens = Token.Of(statement.Text).ToList();
+        var tokens = Tokens.Of(statement.Text).ToList();
         var takesFunctions = statement.Keyword == "select" && !tokens.Exists(token => token.Text == "from");
         return Enumerable.Range(0, tokens.Count).Any(at => tokens[at] is { IsString: false, Value: var name }
             && (IsSchema(tokens, at) || IsOfSession(tokens, at) || NamesCatalogObject(name, at)));
@@ -43,18 +43,18 @@ internal sealed class CatalogQuery(List<Token> tokens, bool isPostgres)
 
         CheckSize(statement.Text.Length, 0);
         return statement.Keyword is "select" or "with" or "from" or "table" or "("
-            ? new CatalogQuery([.. Token.Of(statement.Text)], isPostgres).Translate()
+            ? new CatalogQuery([.. Tokens.Of(statement.Text)], isPostgres).Translate()
             : throw new PgException(
                 SqlState.NotSupported, "Only SELECT can read pg_catalog, information_schema and session values such as current_user.");
     }
 
     private static bool IsRelationCall(string name) => name is "pg_get_keywords" or "pg_show_all_settings";
 
-    private static bool IsSchema(List<Token> tokens, int at) =>
+    private static bool IsSchema(List<SqlToken> tokens, int at) =>
         tokens.At(at + 1) == "." && at + 2 < tokens.Count && tokens[at].Value is "pg_catalog" or "information_schema";
 
     /// <summary>DuckDB has most of these too, and would answer with its own user, database and schema.</summary>
-    private static bool IsOfSession(List<Token> tokens, int at) => tokens.At(at - 1) is not ("." or "as")
+    private static bool IsOfSession(List<SqlToken> tokens, int at) => tokens.At(at - 1) is not ("." or "as")
         && (IsFunction(tokens.At(at), "")
             || (tokens.At(at), tokens.At(at + 1)) is ("current_database" or "current_schemas" or "pg_backend_pid", "("));
 

@@ -28,7 +28,7 @@ internal sealed class CopyCommand
     /// <summary>Returns null for another statement, such as COPY to a file.</summary>
     public static CopyCommand? Parse(Statement statement)
     {
-        if (statement.Keyword != "copy" || !Token.Of(statement.Text).Zip(Token.Of(statement.Text).Skip(1))
+        if (statement.Keyword != "copy" || !Tokens.Of(statement.Text).Zip(Tokens.Of(statement.Text).Skip(1))
             .Any(pair => (pair.First.Text, pair.Second.Text) is ("from", "stdin") or ("to", "stdout")))
         {
             return null;
@@ -36,12 +36,12 @@ internal sealed class CopyCommand
 
         var reader = new DialectReader(statement.Text) { Position = 1 };
         var query = reader.Next == "(" ? reader.InParentheses(() => reader.SkipTo()) : null;
-        var copy = query is null ? new CopyCommand { Table = Term.Identifier(reader.TableName()), Columns = reader.Names() } : new();
+        var copy = query is null ? new CopyCommand { Table = SqlText.Identifier(reader.TableName()), Columns = reader.Names() } : new();
         if (query is not null || !reader.Take("from", "stdin"))
         {
             reader.Expect("to", "stdout");
             copy.Query = statement.Part(
-                query ?? $"SELECT {string.Join(", ", copy.Columns.Select(Term.Identifier).DefaultIfEmpty("*"))} FROM {copy.Table}");
+                query ?? $"SELECT {string.Join(", ", copy.Columns.Select(SqlText.Identifier).DefaultIfEmpty("*"))} FROM {copy.Table}");
         }
 
         _ = reader.Take("with");
@@ -72,7 +72,7 @@ internal sealed class CopyCommand
     private string CsvField(string text)
     {
         var needsQuotes = text == Null || text == @"\." || text.AsSpan().ContainsAny([Delimiter, '"', '\r', '\n']);
-        return needsQuotes ? Term.Identifier(text) : text;
+        return needsQuotes ? SqlText.Identifier(text) : text;
     }
 
     private string TextField(string text)

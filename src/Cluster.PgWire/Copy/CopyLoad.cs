@@ -30,7 +30,7 @@ internal sealed class CopyLoad(CopyCommand copy, List<Term> columns) : IDisposab
             foreach (var row in rows.Read())
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                writer.Write($"0,{string.Join(',', row.Select(value => value is null ? "" : Term.Identifier(value)))}\n");
+                writer.Write($"0,{string.Join(',', row.Select(value => value is null ? "" : SqlText.Identifier(value)))}\n");
             }
         }
         catch (PgException e)
@@ -47,7 +47,7 @@ internal sealed class CopyLoad(CopyCommand copy, List<Term> columns) : IDisposab
         var values = columns.Select((column, i) => Casts.Assign(Casts.Convert(new($"c{i}", PgType.Text), column.Type!), column));
         return $$"""
             INSERT INTO {{copy.Table}} {{Translator.NamesOf(columns)}} SELECT {{Term.List(values)}}
-            FROM read_csv({{Term.Quote(path)}}, auto_detect = false, header = false, delim = ',', quote = '"', escape = '"',
+            FROM read_csv({{SqlText.Quoted(path)}}, auto_detect = false, header = false, delim = ',', quote = '"', escape = '"',
                 new_line = '\n', allow_quoted_nulls = false, parallel = false, max_line_size = {{3 * CopyRows.MaxRowBytes}},
                 columns = {line: 'VARCHAR'{{string.Concat(columns.Select((_, i) => $", c{i}: 'VARCHAR'"))}}})
             """;

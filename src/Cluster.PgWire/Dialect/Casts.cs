@@ -155,7 +155,8 @@ internal static class Casts
         // This checks the range.
         _ = IsImplicit(type, PgType.Float8) ? Parameter.Of(0, type, text) : null;
         text = IsInteger(type) ? $"{long.Parse(text, CultureInfo.InvariantCulture)}" : text;
-        value = type == PgType.Numeric ? Numerics.Of(Term.Quote(text), Parameter.DigitsOf([text]).Scale) : Read(Term.Quote(text), type);
+        var literal = SqlText.Quoted(text);
+        value = type == PgType.Numeric ? Numerics.Of(literal, Parameter.DigitsOf([text]).Scale) : Read(literal, type);
         var fits = type.Name switch
         {
             "int2" => short.TryParse(text, CultureInfo.InvariantCulture, out _),

@@ -5,7 +5,7 @@ internal static class DialectNotices
 {
     public static IEnumerable<string> For(Statement statement, List<Parameter> values, IReadOnlyList<PgColumn> columns)
     {
-        var tokens = Token.Of(statement.Text).ToList();
+        var tokens = Tokens.Of(statement.Text).ToList();
         var hasBackslash = values.Select(value => value.Text).Append(statement.Text).Any(text => text?.Contains('\\') == true);
         var differences = tokens.Select((token, at) => (tokens.At(at - 1), token.Text, tokens.At(at + 1)) switch
         {

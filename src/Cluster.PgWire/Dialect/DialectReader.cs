@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Cluster.PgWire;
 
 /// <summary>Reads the tokens of a statement, with whole numbers and operators as PostgreSQL forms them.</summary>
-internal sealed partial class DialectReader
+internal sealed partial class DialectReader(string text) : SqlCursor(TokensOf(text))
 {
     private static readonly HashSet<string> Reserved = [.. """
         all and any array as asc between case cast collate cross default desc distinct else end except false fetch for from full group
@@ -11,28 +11,10 @@ internal sealed partial class DialectReader
         outer returning right select set similar some table tablesample then true union user using values when where window with
         """.Split([' ', '\r', '\n'])];
 
-    private readonly string _text;
-    private readonly List<Token> _tokens = [];
-
-    public DialectReader(string text)
-    {
-        _text = text;
-        foreach (var token in Token.Of(text))
-        {
-            // Only a word can begin within a number or an operator and end after it.
-            if (_tokens is [.., var last] && token.Start < last.End)
-                _tokens[^1] = token.End <= last.End ? last : last with { Text = text[last.Start..token.End] };
-            else
-                _tokens.Add(NumberOrOperator().Match(text, token.Start) is { Success: true } whole ? new(whole.Value, token.Start) : token);
-        }
-    }
-
-    public int Position { get; set; }
-
     public string Next => Peek(0);
 
     /// <summary>The index of the next token in the text.</summary>
-    public int Index => Position < _tokens.Count ? _tokens[Position].Start : _text.Length;
+    public int Index => IsAtEnd ? text.Length : TokenAt(0).Start;
 
     public bool SeesName => IsName(Next) && !Reserved.Contains(Next);
 
@@ -40,27 +22,14 @@ internal sealed partial class DialectReader
 
     public static bool IsString(string token) => token is ['\'', .., '\''] or ['e' or 'E', '\'', .., '\''] or ['$', _, _, .., '$'];
 
-    public string Peek(int ahead) => _tokens.At(Position + ahead);
+    public string Peek(int ahead) => TokenAt(ahead).Text;
 
-    public string Read() => Next is "" ? throw Unexpected() : _tokens[Position++].Text;
-
-    public bool Take(params string[] words)
-    {
-        var found = words.Index().All(word => Peek(word.Index) == word.Item);
-        Position += found ? words.Length : 0;
-        return found;
-    }
+    public string Read() => IsAtEnd ? throw Unexpected() : ReadToken().Text;
 
     /// <summary>Reads one of some words, or returns null.</summary>
     public string? TakeAny(params string[] words) => words.Contains(Next) ? Read() : null;
 
-    public void Expect(params string[] words)
-    {
-        if (!Take(words))
-            throw Unexpected();
-    }
-
-    public string Name() => IsName(Next) ? _tokens[Position++].Value : throw Unexpected();
+    public string Name() => IsName(Next) ? ReadToken().Value : throw Unexpected();
 
     public string TableName()
     {
@@ -75,10 +44,10 @@ internal sealed partial class DialectReader
 
     public string String() => (IsString(Next) ? Read() : throw Unexpected()) switch
     {
-        ['\'', ..] => _tokens[Position - 1].Value,
-        ['$', ..] text when text.IndexOf('$', 1) + 1 is var tag && 2 * tag <= text.Length => text[tag..^tag],
+        ['\'', ..] => TokenAt(-1).Value,
+        ['$', ..] tagged when tagged.IndexOf('$', 1) + 1 is var tag && 2 * tag <= tagged.Length => tagged[tag..^tag],
         ['$', ..] => throw Unexpected(),
-        var text => Escape().Replace(text[2..^1], escape => escape.Value[1] switch
+        var escaped => Escape().Replace(escaped[2..^1], escape => escape.Value[1] switch
         {
             var letter when "bfnrt".Contains(letter) => $"{"\b\f\n\r\t"["bfnrt".IndexOf(letter)]}",
             'x' or 'u' or 'U' or (>= '0' and <= '7') => throw Translator.Refusal("a character code in a string"),
@@ -110,21 +79,30 @@ internal sealed partial class DialectReader
     public string SkipTo(params string[] words)
     {
         var start = Index;
-        bool SeesKeyword() => words.Contains(Next) && Peek(-1) is not ("distinct" or "as" or ".");
-        for (var depth = 0; Next is not ""; Position++)
-        {
-            if (depth == 0 && (Next == ")" || SeesKeyword()))
-                break;
-
-            depth += Next == "(" ? 1 : Next == ")" ? -1 : 0;
-        }
-
-        return _text[start..Index];
+        SkipUntil(() => words.Contains(Next) && Peek(-1) is not ("distinct" or "as" or "."));
+        return text[start..Index];
     }
 
     public PgException Unexpected() => new(
         SqlState.SyntaxError,
         Next is "" ? "The statement ends too early." : $"The syntax at {Next} is wrong or not supported. {Translator.Advice}");
+
+    protected override Exception Mismatch(string expected) => Unexpected();
+
+    private static List<SqlToken> TokensOf(string text)
+    {
+        var tokens = new List<SqlToken>();
+        foreach (var token in Tokens.Of(text))
+        {
+            // Only a word can begin within a number or an operator and end after it.
+            if (tokens is [.., var last] && token.Start < last.End)
+                tokens[^1] = token.End <= last.End ? last : last with { Text = text[last.Start..token.End] };
+            else
+                tokens.Add(NumberOrOperator().Match(text, token.Start) is { Success: true } all ? token with { Text = all.Value } : token);
+        }
+
+        return tokens;
+    }
 
     private static bool IsName(string token) => token switch
     {

@@ -21,7 +21,7 @@ internal static class Operators
     {
         (value, pattern) = (Casts.Implicit(value, PgType.Text), Casts.Implicit(pattern, PgType.Text));
         var clause = escape is "" || pattern.Text?.Contains(escape, StringComparison.Ordinal) == false ? ""
-            : escape is [< '\x7f' and not ('%' or '_') and var one] && !char.IsLetter(one) ? $" ESCAPE {Term.Quote(escape)}"
+            : escape is [< '\x7f' and not ('%' or '_') and var one] && !char.IsLetter(one) ? $" ESCAPE {SqlText.Quoted(escape)}"
             : throw Translator.Refusal($"the escape character {escape}");
         return Term.Condition(
             ignoresCase ? $"lower({value.Sql}) LIKE lower({pattern.Sql}){clause}" : $"{value.Sql} LIKE {pattern.Sql}{clause}");

@@ -31,7 +31,7 @@ internal sealed partial class Pattern
 
     public bool IgnoresCase { get; }
 
-    public string Sql => Term.Quote($"(?{(IgnoresCase ? "i" : "")}{(_staysInLine ? "-" : "")}s){string.Concat(Tokens)}");
+    public string Sql => SqlText.Quoted($"(?{(IgnoresCase ? "i" : "")}{(_staysInLine ? "-" : "")}s){string.Concat(Tokens)}");
 
     /// <summary>Returns a text in which DuckDB finds the same letters as PostgreSQL, or else an error.</summary>
     public static string WithPlainLetters(Term text) => $"CASE WHEN regexp_matches({text.Repeated()}, '{Marks}') THEN error('initcap, \\w "

@@ -42,13 +42,9 @@ internal sealed record Term(string Sql, PgType? Type)
 
     public string DuckType => Type!.DuckName.Replace("DECIMAL", $"DECIMAL({Numerics.MaxDigits},{Scale})", StringComparison.Ordinal);
 
-    public static Term Untyped(string? text) => new(text is null ? "NULL" : Quote(text), null) { IsConstant = true, Text = text };
+    public static Term Untyped(string? text) => new(text is null ? "NULL" : SqlText.Quoted(text), null) { IsConstant = true, Text = text };
 
     public static Term Condition(string sql) => new($"({sql})", PgType.Bool);
-
-    public static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
-
-    public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     public static string List(IEnumerable<Term> terms) => string.Join(", ", terms.Select(term => term.Sql));
 

@@ -78,16 +78,16 @@ internal static partial class Texts
             : $"CASE WHEN NOT isfinite({number.Repeated()}) OR ({places > 0} AND length(printf('%.0f', abs({number.Sql}))) + {places} > "
                 + $"{(number.TypeName == "float4" ? 6 : 15)}) THEN error('to_char is not supported for ' || {number.Sql} || ' in this "
                 + $"format. Cast it to numeric.') ELSE printf('%.{places}f', {number.Sql}) END";
-        return $"{Plain("before")} || {Numerics.Compute("to_char", digits, Term.Quote(picture))} || {Plain("after")}";
+        return $"{Plain("before")} || {Numerics.Compute("to_char", digits, SqlText.Quoted(picture))} || {Plain("after")}";
 
-        string Plain(string part) => Term.Quote(parts[part].Value.Replace("\"", "", StringComparison.Ordinal));
+        string Plain(string part) => SqlText.Quoted(parts[part].Value.Replace("\"", "", StringComparison.Ordinal));
     }
 
     /// <summary>A backslash is itself unless a digit, an ampersand or a backslash follows. A group that does not exist is empty.</summary>
-    private static string Replacement(string text, int groups) => Term.Quote(Reference().Replace(text, reference => reference.Value switch
+    private static string Replacement(string text, int groups) => SqlText.Quoted(Reference().Replace(text, found => found.Value switch
     {
         @"\&" => @"\0",
-        [_, >= '1' and <= '9' and var digit] => digit - '0' <= groups ? reference.Value : "",
+        [_, >= '1' and <= '9' and var digit] => digit - '0' <= groups ? found.Value : "",
         _ => @"\\",
     }));
 

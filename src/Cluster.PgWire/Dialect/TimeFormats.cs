@@ -9,7 +9,8 @@ internal static partial class TimeFormats
     {
         var isMoment = value.TypeName is "timestamp" or "timestamptz";
         var time = isMoment ? $"CAST({value.Repeated()} AS TIMESTAMP)" : value.Repeated();
-        List<string> pieces = [.. Parts(format).Select(part => part.Field is "" ? Term.Quote(part.Text) : PrintField(part, time, value))];
+        List<string> pieces =
+            [.. Parts(format).Select(part => part.Field is "" ? SqlText.Quoted(part.Text) : PrintField(part, time, value))];
         var text = pieces.Count == 0 ? "NULL" : $"concat({string.Join(", ", pieces)})";
         return new($"CAST(CASE WHEN {(isMoment ? $"isfinite({time})" : $"{time} IS NOT NULL")} THEN {text} END AS VARCHAR)", PgType.Text);
     }
@@ -26,7 +27,7 @@ internal static partial class TimeFormats
             throw Translator.Refusal($"the format {format}, which lacks a year or TZH, or has fields that conflict");
 
         // The text may end anywhere after the year, and may continue after the format's end.
-        var pattern = Term.Quote("(?is)^ *" + string.Concat(parts.Select((part, i) =>
+        var pattern = SqlText.Quoted("(?is)^ *" + string.Concat(parts.Select((part, i) =>
             $"(?:{PatternOf(part, parts.ElementAtOrDefault(i + 1))}{(i > year ? "|$" : "")})")) + @"(?:\D.*)?$");
         var month = fields.Exists(field => field is "MON" or "MONTH")
             ? $"(strpos('jan feb mar apr may jun jul aug sep oct nov dec', lower(left({Found("MON", "MONTH")}, 3))) + 3) // 4"
@@ -39,7 +40,7 @@ internal static partial class TimeFormats
             + $"+ 1000000::BIGINT * ((({hours}) * 60 + {Number(0, "MI")} - ({offset})) * 60 + {Number(0, "SS")}))";
         return new(
             $"CAST(CASE WHEN regexp_matches({text.Repeated()}, {pattern}) THEN {result} WHEN {text.Sql} IS NOT NULL THEN "
-                + $"error('\"' || {text.Sql} || {Term.Quote($"\" does not have the format {format}.")}) END AS {type.DuckName})",
+                + $"error('\"' || {text.Sql} || {SqlText.Quoted($"\" does not have the format {format}.")}) END AS {type.DuckName})",
             type);
 
         string Found(params string[] names) =>

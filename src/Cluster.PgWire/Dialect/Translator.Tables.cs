@@ -7,7 +7,7 @@ internal sealed partial class Translator
     public static Term Stored(string table, string name, string duckType)
     {
         var column = PgColumn.Of(name, duckType);
-        var value = new Term($"{table}.{Term.Identifier(name)}", column.Type) { Column = column }.Named(name);
+        var value = new Term($"{table}.{SqlText.Identifier(name)}", column.Type) { Column = column }.Named(name);
         if (column.Modifier > 0)
             return value with { Scale = (ushort)column.Modifier - 4 };
 
@@ -77,24 +77,25 @@ internal sealed partial class Translator
         }
 
         if (DialectReader.IsString(_reader.Next) && _reader.String() is var path)
-            return File(Term.Quote(path), Path.GetFileName(path).Split('.')[0], alias);
+            return File(SqlText.Quoted(path), Path.GetFileName(path).Split('.')[0], alias);
 
         var (isQualified, name) = (_reader.Peek(1) == ".", _reader.TableName());
         if (_reader.Next == "." || (name.StartsWith("pg_", StringComparison.Ordinal) && CatalogDefinitions.Has(name)))
             throw Refusal($"{name} in this statement");
 
-        return _reader.Next == "(" && name.StartsWith("read_", StringComparison.Ordinal) ? File(Term.Identifier(name) + Raw(), name, alias)
+        var readsFile = _reader.Next == "(" && name.StartsWith("read_", StringComparison.Ordinal);
+        return readsFile ? File(SqlText.Identifier(name) + Raw(), name, alias)
             : _reader.Next == "(" ? Series(name, alias)
             : !isQualified && _scope.FindQuery(name) is { } query ? Derived(query.Sql, query, name, alias)
             : OutdatedView(name) is { } view ? Derived($"({view.Sql})", view, name, alias)
-            : Source(Term.Identifier(name), name, alias);
+            : Source(SqlText.Identifier(name), name, alias);
     }
 
     /// <summary>Reads parentheses in DuckDB's SQL, and puts the values of parameters in.</summary>
     private string Raw()
     {
         var text = _reader.InParentheses(() => _reader.SkipTo());
-        return "(" + Token.Of(text).Where(token => token.IsParameter).Reverse().Aggregate(text, (edited, token) => edited[..token.Start]
+        return "(" + Tokens.Of(text).Where(token => token.IsParameter).Reverse().Aggregate(text, (edited, token) => edited[..token.Start]
             + Counted(Term.Untyped(values?[PgWire.Statement.IndexOf(token, values.Count)].Text
                 ?? throw Refusal("a parameter for a file or a version in a statement that is described without its values"))).Sql
             + edited[token.End..]) + ")";

@@ -42,7 +42,7 @@ internal sealed partial class Translator
 
     private Term Placeholder()
     {
-        var index = PgWire.Statement.IndexOf(new(_reader.Read(), 0), Types.Count);
+        var index = PgWire.Statement.IndexOf(new(SqlTokenKind.Parameter, _reader.Read(), 0), Types.Count);
         var value = Term.Untyped(Types[index]?.Name == "bpchar" ? values?[index].Text?.TrimEnd(' ') : values?[index].Text);
         return Types[index] is { } type ? Casts.Convert(value, Casts.Plain(type)) : value with { OnTyped = to => Types[index] ??= to };
     }

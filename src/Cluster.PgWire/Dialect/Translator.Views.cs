@@ -21,7 +21,7 @@ internal sealed partial class Translator
     /// <summary>A new view must name the old one instead, so that it follows a later replacement.</summary>
     private Rows? OutdatedView(string name)
     {
-        if (_isCreatingView || !views.TryGetValue(Term.Identifier(name), out var text))
+        if (_isCreatingView || !views.TryGetValue(SqlText.Identifier(name), out var text))
             return null;
 
         var outer = _reader;

@@ -13,16 +13,17 @@ internal sealed partial class Translator
         return names.Count == 0 ? columns : names.ConvertAll(name => table.Find(null, name));
     }
 
-    public static string NamesOf(IEnumerable<Term> columns) => $"({string.Join(", ", columns.Select(one => Term.Identifier(one.Name)))})";
+    public static string NamesOf(IEnumerable<Term> columns) =>
+        $"({string.Join(", ", columns.Select(one => SqlText.Identifier(one.Name)))})";
 
     /// <summary>Silos drop no dependent views, and do not look for them.</summary>
     public static void ThrowIfViewsUse(string name, IEnumerable<CatalogTable> tables)
     {
-        var views = tables.Where(table => Token.Of(table.Query ?? "").Any(Names)).Select(view => view.Name);
+        var views = tables.Where(table => Tokens.Of(table.Query ?? "").Any(Names)).Select(view => view.Name);
         if (string.Join(", ", views.Where(view => !view.Equals(name, StringComparison.OrdinalIgnoreCase))) is [_, ..] list)
             throw new PgException(SqlState.HasDependents, $"These views name {name}: {list}. Drop them first; CASCADE does not.");
 
-        bool Names(Token token) => !token.IsString && token.Value.Equals(name, StringComparison.OrdinalIgnoreCase);
+        bool Names(SqlToken token) => !token.IsString && token.Value.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Returns null for another statement.</summary>
@@ -33,7 +34,7 @@ internal sealed partial class Translator
 
         var (head, name) = ($"{_reader.Read()} {_reader.Read()} {Words("if", "exists")}", _reader.TableName());
         Dropped = _reader.TakeAny("cascade", "restrict") is null ? null : name;
-        return $"{head} {Term.Identifier(name)}";
+        return $"{head} {SqlText.Identifier(name)}";
     }
 
     /// <summary>Returns null for a query.</summary>
@@ -53,12 +54,12 @@ internal sealed partial class Translator
     private Rows Target()
     {
         var name = _reader.TableName();
-        return new(Source(Term.Identifier(name), name, _scope.NewAlias()), [.. _scope.Visible(null)]);
+        return new(Source(SqlText.Identifier(name), name, _scope.NewAlias()), [.. _scope.Visible(null)]);
     }
 
     private string Insert()
     {
-        var table = Term.Identifier(_reader.TableName());
+        var table = SqlText.Identifier(_reader.TableName());
         var names = _reader.Names();
         var columns = Choose(ColumnsOf(table, table), names);
         if (_reader.Next == "values")
@@ -96,7 +97,7 @@ internal sealed partial class Translator
             var all = names.Count < 2 ? [Next()] : _reader.InParentheses(() => _reader.List(Next));
             return columns.Count == 0 ? string.Join(", ", all) : throw WrongCount();
 
-            string Next() => columns.TryDequeue(out var one) ? $"{Term.Identifier(one.Name)} = {Assigned(one).Sql}" : throw WrongCount();
+            string Next() => columns.TryDequeue(out var one) ? $"{SqlText.Identifier(one.Name)} = {Assigned(one).Sql}" : throw WrongCount();
         }));
     }
 
@@ -135,7 +136,7 @@ internal sealed partial class Translator
     {
         var (replace, kind) = (Words("or", "replace"), _reader.TakeAny("table", "view") ?? throw _reader.Unexpected());
         isView = kind == "view";
-        return $"CREATE {replace} {kind} {Words("if", "not", "exists")} {Term.Identifier(_reader.TableName())}";
+        return $"CREATE {replace} {kind} {Words("if", "not", "exists")} {SqlText.Identifier(_reader.TableName())}";
     }
 
     private string Create()
@@ -150,15 +151,16 @@ internal sealed partial class Translator
             return head;
 
         var rows = Query();
-        var columns = Renamed(rows.Columns, names).ConvertAll(column => Term.Identifier(column.Name));
+        var columns = Renamed(rows.Columns, names).ConvertAll(column => SqlText.Identifier(column.Name));
         return columns.Distinct(StringComparer.OrdinalIgnoreCase).Count() == columns.Count
             ? $"{head} AS SELECT{(_isCreatingView ? OwnText() : " ")}* FROM ({rows.Sql}) _q({string.Join(", ", columns)})"
             : throw new PgException(SqlState.AmbiguousColumn, "Two columns have the same name. Rename one with AS.");
     }
 
-    private string Alter() => $"ALTER TABLE {Term.Identifier(_reader.TableName())} " + (_reader.Take("add", "column") || _reader.Take("add")
-        ? $"ADD COLUMN {Words("if", "not", "exists")} {Definition()}"
-        : _reader.SkipTo());
+    private string Alter() => $"ALTER TABLE {SqlText.Identifier(_reader.TableName())} "
+        + (_reader.Take("add", "column") || _reader.Take("add")
+            ? $"ADD COLUMN {Words("if", "not", "exists")} {Definition()}"
+            : _reader.SkipTo());
 
     /// <summary>Translates a column's type. The silo accepts or refuses its constraints.</summary>
     private string Definition()
@@ -174,7 +176,7 @@ internal sealed partial class Translator
             (_, []) or ("text", _) => type.DuckName,
             _ => throw Refusal($"a size for the type {type.SqlName}"),
         };
-        return $"{Term.Identifier(name)} {duckType} {_reader.SkipTo(",")}";
+        return $"{SqlText.Identifier(name)} {duckType} {_reader.SkipTo(",")}";
     }
 
     private string Words(params string[] words) => _reader.Take(words) ? string.Join(' ', words) : "";

@@ -266,7 +266,7 @@ internal sealed partial class Session
             // Otherwise a fetch after ROLLBACK TO would skip the row that failed.
             _prepared.Portals.Remove(name);
             if (portal is { Statement.Keyword: "fetch", Columns: not null })
-                _prepared.Portals.Remove(Token.Of(portal.Statement.Text).Last().Value);
+                _prepared.Portals.Remove(Tokens.Of(portal.Statement.Text).Last().Value);
 
             throw;
         }

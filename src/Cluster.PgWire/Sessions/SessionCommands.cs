@@ -137,7 +137,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     }
 
     private static string[] Words(Statement statement) => statement.Text.Length <= MaxLength
-        ? [.. Token.Of(statement.Text).Select(token => token.Value)]
+        ? [.. Tokens.Of(statement.Text).Select(token => token.Value)]
         : throw new PgException(
             SqlState.NotSupported, $"A {statement.Keyword.ToUpperInvariant()} statement of over {MaxLength} characters is not supported.");
 

@@ -20,7 +20,7 @@ internal static class Absent
         reader.SkipTo("on");
         _ = reader.Take("on", "only") || reader.Take("on");
         var table = reader.TableName();
-        return reader.Next == "." ? throw Schemas : Term.Identifier(table);
+        return reader.Next == "." ? throw Schemas : SqlText.Identifier(table);
     }
 
     /// <summary>Returns a better error if the translator advises the database cluster for a statement that fails there too.</summary>
@@ -29,7 +29,7 @@ internal static class Absent
         if (!Says(Translator.Advice))
             return null;
 
-        var tokens = Token.Of(statement.Text).ToList();
+        var tokens = Tokens.Of(statement.Text).ToList();
         var words = tokens.Select(token => token.Text).Where(word => word is not ("or" or "replace" or "global" or "local")).ToList();
         var pairs = tokens.Select((token, at) => (First: token.Value, Second: tokens.At(at + 1))).ToList();
         return words switch

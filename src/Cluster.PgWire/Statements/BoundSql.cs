@@ -13,7 +13,7 @@ internal sealed partial class BoundSql
     {
         var bound = new StringBuilder(prefix);
         _places.Add((bound.Length, 0));
-        var tokens = Token.Of(text).ToList();
+        var tokens = Tokens.Of(text).ToList();
         for (var at = 0; at < tokens.Count; at++)
         {
             if (tokens[at].IsParameter)
@@ -84,7 +84,7 @@ internal sealed partial class BoundSql
     /// Finds a cast of a parameter to numeric without a precision, which in DuckDB would round to three places. Returns the tokens of the
     /// cast and its type, or else the parameter's token and no type.
     /// </summary>
-    private static (int First, int Last) BareNumericCast(List<Token> tokens, int at, Parameter parameter, out PgType? type)
+    private static (int First, int Last) BareNumericCast(List<SqlToken> tokens, int at, Parameter parameter, out PgType? type)
     {
         var isArray = (tokens.At(at + 3), tokens.At(at + 4)) is ("[", "]");
         var last = at + (isArray ? 4 : 2);

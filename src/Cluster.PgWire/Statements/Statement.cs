@@ -11,7 +11,7 @@ internal sealed class Statement(string source, int start, int end)
     public string Text { get; } = source[start..end];
 
     /// <summary>The first token; empty for an empty statement.</summary>
-    public string Keyword => field ??= Token.Of(Text).FirstOrDefault().Text ?? "";
+    public string Keyword => field ??= Tokens.Of(Text).FirstOrDefault().Text ?? "";
 
     /// <summary>The types of the parameters; null where the context decides.</summary>
     public List<PgType?> Types { get; } = [];
@@ -29,7 +29,7 @@ internal sealed class Statement(string source, int start, int end)
     public static IEnumerable<Statement> Split(string source) => NonEmpty(source).DefaultIfEmpty(new Statement("", 0, 0));
 
     /// <summary>Returns the zero-based position of a parameter such as <c>$1</c>.</summary>
-    public static int IndexOf(Token parameter, int count) =>
+    public static int IndexOf(SqlToken parameter, int count) =>
         int.TryParse(parameter.Text.AsSpan(1), CultureInfo.InvariantCulture, out var number) && number > 0 && number <= count
             ? number - 1
             : throw new PgException(SqlState.UnknownParameter, $"There is no value for the parameter {parameter.Text}.");
@@ -38,7 +38,7 @@ internal sealed class Statement(string source, int start, int end)
     public void Declare(IEnumerable<int> oids, bool infers = true)
     {
         Types.AddRange(oids.Select(PgType.OfParameter));
-        var tokens = Token.Of(Text).ToList();
+        var tokens = Tokens.Of(Text).ToList();
         var inferred = Enumerable.Range(0, tokens.Count).Where(at => tokens[at].IsParameter)
             .ToLookup(at => IndexOf(tokens[at], ushort.MaxValue), at => infers ? Infer(tokens, at) : null);
         foreach (var uses in inferred)
@@ -60,7 +60,7 @@ internal sealed class Statement(string source, int start, int end)
     /// <summary>Converts an index in <see cref="Text"/> to the number of code points before it in the client's text.</summary>
     public int PositionOf(int index) => source.Take(start + index).Count(letter => !char.IsLowSurrogate(letter));
 
-    private static PgType? Infer(List<Token> tokens, int at)
+    private static PgType? Infer(List<SqlToken> tokens, int at)
     {
         var isCast = (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1)) is (_, _, "::") or ("cast", "(", "as");
         if (isCast && tokens.At(at + 3) is not ("(" or "with" or "without" or "precision"))
@@ -80,7 +80,7 @@ internal sealed class Statement(string source, int start, int end)
     private static IEnumerable<Statement> NonEmpty(string source)
     {
         var (start, end) = (-1, 0);
-        foreach (var token in Token.Of(source).Append(new Token(";", source.Length)))
+        foreach (var token in Tokens.Of(source).Append(new SqlToken(SqlTokenKind.Symbol, ";", source.Length)))
         {
             if (token.Text != ";")
             {

@@ -121,7 +121,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             {
                 ("INSERT", var rows) => $"INSERT 0 {rows}",
                 (("COPY" or "UPDATE" or "DELETE" or "MERGE") and var command, var rows) => $"{command} {rows}",
-                ("CREATE TABLE", var rows) when Token.Of(statement.Text).Any(token => token.Text == "as") =>
+                ("CREATE TABLE", var rows) when Tokens.Of(statement.Text).Any(token => token.Text == "as") =>
                     rows is null ? "CREATE TABLE AS" : $"SELECT {rows}",
                 var (command, _) => command,
             };

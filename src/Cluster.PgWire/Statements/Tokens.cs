@@ -1,24 +1,19 @@
 using System.Text.RegularExpressions;
-using Cluster.Shared;
 
 namespace Cluster.PgWire;
 
-/// <summary>A word, quoted name, string, parameter or symbol in SQL text. Words are in lower case; quotes are kept.</summary>
-internal readonly partial record struct Token(string Text, int Start)
+/// <summary>The tokens of PostgreSQL's SQL. Words are in lower case; quotes are kept.</summary>
+internal static partial class Tokens
 {
-    public int End => Start + Text.Length;
+    extension(SqlToken token)
+    {
+        public bool IsParameter => token.Text is ['$', >= '0' and <= '9', ..];
 
-    public bool IsParameter => Text is ['$', >= '0' and <= '9', ..];
-
-    public bool IsString => Text is ['\'', ..] or ['e' or 'E', '\'', ..];
-
-    /// <summary>The text without its quotes.</summary>
-    public string Value => Text is [('\'' or '"') and var quote, .. var inner, var last] && last == quote
-        ? inner.Replace($"{quote}{quote}", $"{quote}", StringComparison.Ordinal)
-        : Text;
+        public bool IsString => token.Text is ['\'', ..] or ['e' or 'E', '\'', ..];
+    }
 
     /// <summary>Splits a text, and joins the characters of the operators for casts and patterns.</summary>
-    public static IEnumerable<Token> Of(string text)
+    public static IEnumerable<SqlToken> Of(string text)
     {
         var end = 0;
         foreach (var (kind, found, start) in SqlToken.Read(text))
@@ -27,17 +22,14 @@ internal readonly partial record struct Token(string Text, int Start)
             {
                 var whole = kind == SqlTokenKind.Symbol ? Operator().Match(text, start).Value : found;
                 end = start + whole.Length;
-                yield return new Token(kind == SqlTokenKind.Word ? whole.ToLowerInvariant() : whole, start);
+                yield return new SqlToken(kind, kind == SqlTokenKind.Word ? whole.ToLowerInvariant() : whole, start);
             }
         }
     }
 
+    /// <summary>The text of a token, or an empty string outside the list.</summary>
+    public static string At(this List<SqlToken> tokens, int index) => (uint)index < tokens.Count ? tokens[index].Text : "";
+
     [GeneratedRegex(@"\G(::|!?~+\*?|.)")]
     private static partial Regex Operator();
-}
-
-internal static class TokenLists
-{
-    /// <summary>The text of a token, or an empty string outside the list.</summary>
-    public static string At(this List<Token> tokens, int index) => (uint)index < tokens.Count ? tokens[index].Text : "";
 }

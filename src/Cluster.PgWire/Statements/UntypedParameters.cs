@@ -19,7 +19,7 @@ internal static partial class UntypedParameters
     public static async Task<List<Parameter>> ResolveAsync(
         Statement statement, List<Parameter> values, Func<Statement, List<Parameter>, Task<IReadOnlyList<PgColumn>>>? describe)
     {
-        var tokens = values.Exists(IsDoubtful) ? Token.Of(statement.Text).ToList() : [];
+        var tokens = values.Exists(IsDoubtful) ? Tokens.Of(statement.Text).ToList() : [];
         var uses = Uses(tokens).GroupBy(use => Statement.IndexOf(tokens[use.At], values.Count))
             .Where(parameter => IsDoubtful(values[parameter.Key])).ToList();
         var insertsValues = statement.Keyword == "insert" && !tokens.Exists(token => token.Text is "select" or "from");
@@ -103,7 +103,7 @@ internal static partial class UntypedParameters
     }
 
     /// <summary>The parameters that are not cast, concatenated or tested for NULL, each with the parenthesis that encloses it.</summary>
-    private static IEnumerable<(int At, int Open)> Uses(List<Token> tokens)
+    private static IEnumerable<(int At, int Open)> Uses(List<SqlToken> tokens)
     {
         var open = new Stack<int>([-1]);
         foreach (var (at, token) in tokens.Index())
@@ -129,7 +129,7 @@ internal static partial class UntypedParameters
     /// Replaces the tests for equality around a parameter by "less than", which refuses to compare a string with a number. Returns null
     /// for a test that cannot be replaced.
     /// </summary>
-    private static string? WithStrictComparisons(string text, List<Token> tokens, IEnumerable<(int At, int Open)> uses)
+    private static string? WithStrictComparisons(string text, List<SqlToken> tokens, IEnumerable<(int At, int Open)> uses)
     {
         var edits = new SortedDictionary<int, string>();
         foreach (var (at, open) in uses)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cluster.Shared;
 
 namespace Cluster.PgWire;
 
@@ -66,7 +65,7 @@ internal sealed record StagedTable(string Name, bool IsStored, StagedState State
     {
         StagedState.Dropped => IsStored ? $"DROP TABLE {Table}" : null,
         StagedState.Created => $"CREATE {(IsStored ? "OR REPLACE " : "")}TABLE {Table} ({Definitions}) {Layout} "
-            + $"AS {Select(Term.Identifier)} FROM ({NewRows})",
+            + $"AS {Select(SqlText.Identifier)} FROM ({NewRows})",
         StagedState.Emptied => $"INSERT OVERWRITE {Table} ({Names}) SELECT * FROM ({NewRows})",
         _ when Removed.IsEmpty => $"INSERT INTO {Table} ({Names}) SELECT * FROM ({NewRows})",
 
@@ -77,14 +76,14 @@ internal sealed record StagedTable(string Name, bool IsStored, StagedState State
             """,
     };
 
-    private string Table => Term.Identifier(Name);
+    private string Table => SqlText.Identifier(Name);
 
-    private string Names => string.Join(", ", Columns.Select(column => Term.Identifier(column.Name)));
+    private string Names => string.Join(", ", Columns.Select(column => SqlText.Identifier(column.Name)));
 
     private string NoRows => $"{Select(_ => "NULL")} WHERE false";
 
     private string Definitions =>
-        string.Join(", ", Columns.Select(column => Term.Identifier(column.Name) + (NotNull.Contains(column.Name) ? " NOT NULL" : "")));
+        string.Join(", ", Columns.Select(column => SqlText.Identifier(column.Name) + (NotNull.Contains(column.Name) ? " NOT NULL" : "")));
 
     private string StoredRows => $"SELECT {Names} FROM {Table}{TypeNote.Of(Columns)} AS {Alias}";
 
@@ -107,7 +106,7 @@ internal sealed record StagedTable(string Name, bool IsStored, StagedState State
 
     /// <summary>Returns a SELECT without FROM that converts an expression for each column to the column's type.</summary>
     public string Select(Func<string, string> valueOf) => "SELECT "
-        + string.Join(", ", Columns.Select(column => $"CAST({valueOf(column.Name)} AS {column.Type}) AS {Term.Identifier(column.Name)}"));
+        + string.Join(", ", Columns.Select(one => $"CAST({valueOf(one.Name)} AS {one.Type}) AS {SqlText.Identifier(one.Name)}"));
 
     private static string Union(IEnumerable<string> queries) => string.Join(" UNION ALL ", queries.Select(query => $"({query})"));
 }

@@ -1,5 +1,3 @@
-using Cluster.Shared;
-
 namespace Cluster.PgWire;
 
 /// <summary>Stages the statements that write. Their rows wait in temporary files, which no other session reads.</summary>
@@ -59,7 +57,7 @@ internal sealed partial class Transaction
         {
             null => new(name, IsStored: false, StagedState.Dropped),
             { Query: not null } => throw new PgException(SqlState.WrongKind, $"{name} is a view, not a table."),
-            _ => new(name, IsStored: true, StagedState.Kept) { Columns = await DescribeAsync($"FROM {Term.Identifier(name)}", stop) },
+            _ => new(name, IsStored: true, StagedState.Kept) { Columns = await DescribeAsync($"FROM {SqlText.Identifier(name)}", stop) },
         };
     }
 
@@ -122,7 +120,7 @@ internal sealed partial class Transaction
             notNull.Add(name);
 
         return name is not null && reader.Next is "," or ")"
-            ? $"CAST(NULL AS {type}) AS {Term.Identifier(name)}"
+            ? $"CAST(NULL AS {type}) AS {SqlText.Identifier(name)}"
             : throw new PgException(
                 SqlState.NotSupported, "Keys, defaults and checks are not supported. A column has a name, a type and optionally NOT NULL.");
     }
@@ -135,8 +133,8 @@ internal sealed partial class Transaction
 
         if (!reader.Take("values"))
         {
-            var select = table.Select(name => names.Contains(name) ? Term.Identifier(name) : "NULL");
-            var source = $"({reader.SkipTo()}) _s({string.Join(", ", names.Select(Term.Identifier))})";
+            var select = table.Select(name => names.Contains(name) ? SqlText.Identifier(name) : "NULL");
+            var source = $"({reader.SkipTo()}) _s({string.Join(", ", names.Select(SqlText.Identifier))})";
             return await AddAsync(table, await ReadAsync($"{with} {select} FROM {source}", stop), stop);
         }
 
@@ -183,7 +181,7 @@ internal sealed partial class Transaction
         var condition = reader.Take("where") ? await ReadAsync(reader.SkipTo(), stop)
             : reader.Next is "" ? "true"
             : throw NotInBlock("In a transaction block, UPDATE cannot have FROM, nor DELETE have USING. A subquery can replace them");
-        if (Token.Of(condition).Any(token => token.Text == "random"))
+        if (Tokens.Of(condition).Any(token => token.Text == "random"))
             throw NotInBlock("A transaction block tests a condition again at COMMIT, so the condition cannot have random()");
 
         // The condition is evaluated once for each row. Origin 0 is a new row that stays, 1 one that changes, and 2 a stored one.
@@ -192,7 +190,7 @@ internal sealed partial class Transaction
             + $"UNION ALL SELECT *, 2 FROM ({table.KeptRows}) AS {table.Alias} WHERE {condition}",
             stop);
         var counts = (await AskAsync($"SELECT count(*) FILTER ({Origin} > 0), count(*) FILTER ({Origin} = 2) FROM {file}", stop))[0];
-        var copies = $"{table.Select(Term.Identifier)} FROM {file} WHERE {Origin}";
+        var copies = $"{table.Select(SqlText.Identifier)} FROM {file} WHERE {Origin}";
         table = table with
         {
             Added = [$"{copies} = 0"],
@@ -204,7 +202,7 @@ internal sealed partial class Transaction
             return (long)counts[0]!;
         }
 
-        var values = table.Select(name => assigned.GetValueOrDefault(name, Term.Identifier(name)));
+        var values = table.Select(name => assigned.GetValueOrDefault(name, SqlText.Identifier(name)));
         return await AddAsync(table, $"{values} FROM ({copies} > 0) AS {table.Alias}", stop);
     }
 
@@ -214,11 +212,11 @@ internal sealed partial class Transaction
         if (table.Added.Count >= MaxParts)
         {
             var (merged, _) = await WriteFileAsync((table with { Values = [] }).NewRows, stop);
-            table = table with { Added = [$"{table.Select(Term.Identifier)} FROM {merged}"] };
+            table = table with { Added = [$"{table.Select(SqlText.Identifier)} FROM {merged}"] };
         }
 
         var (file, rows) = await WriteFileAsync(query, stop);
-        Staged = table with { Added = table.Added.Add($"{table.Select(Term.Identifier)} FROM {file}") };
+        Staged = table with { Added = table.Added.Add($"{table.Select(SqlText.Identifier)} FROM {file}") };
         return rows;
     }
 
@@ -226,7 +224,7 @@ internal sealed partial class Transaction
     private async Task<(string File, long Rows)> WriteFileAsync(string query, CancellationToken stop)
     {
         _files.Add(backend.NewFile(".parquet"));
-        var file = Term.Quote(_files[^1]);
+        var file = SqlText.Quoted(_files[^1]);
         var (_, rows, warnings) = await backend.WriteAsync(new($"COPY ({query}) TO {file}", []), stop);
         warnings.ToList().ForEach(warn);
         return (file, rows ?? 0);

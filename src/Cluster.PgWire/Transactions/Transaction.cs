@@ -1,5 +1,3 @@
-using Cluster.Shared;
-
 namespace Cluster.PgWire;
 
 /// <summary>The data of a session's transaction block, and how its queries see them. Decision 118 gives the reasons.</summary>
@@ -16,7 +14,7 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
     public StagedTable? Staged { get; set; }
 
     /// <summary>Returns the columns of the staged table, or null for any other source.</summary>
-    public List<(string Name, string Type)>? ColumnsOf(string source) => Staged?.IsNamed(new Token(source, 0).Value) != true ? null
+    public List<(string Name, string Type)>? ColumnsOf(string source) => Staged?.IsNamed(SqlToken.Unquoted(source)) != true ? null
         : Staged.State == StagedState.Dropped ? throw NoTable(Staged.Name)
         : Staged.Columns;
 
@@ -48,7 +46,7 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
             return sql;
 
         // The translator puts a note and an alias after each table. With AT, the user has chosen a version.
-        var tokens = Token.Of(sql).ToList();
+        var tokens = Tokens.Of(sql).ToList();
         var tables = Enumerable.Range(0, tokens.Count).Where(at => TypeNote.Follows(sql, tokens[at].End) && tokens.At(at + 3) != "at")
             .Select(at => (Name: tokens[at], Alias: tokens[at + 2])).Reverse().ToList();
         if (Staged is not { } staged)
@@ -72,7 +70,7 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
         if (statement.Keyword is "show" or "describe" or "desc")
             throw NotInBlock($"{statement.Keyword.ToUpperInvariant()} would not show the tables as this block sees them");
 
-        var tokens = Token.Of(statement.Text).ToList();
+        var tokens = Tokens.Of(statement.Text).ToList();
         var names = tokens.Where((_, at) => (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1))
             is (_, "from" or "join" or "table" or "," or "(", not ".") or ("public" or "\"public\"", ".", _))
             .Select(token => token.Value).ToList();
@@ -110,7 +108,7 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
             if (Staged!.IsNamed(name))
                 throw NotInBlock($"A view or a query of the catalog would not see what this block has written to {Staged.Name}");
 
-            Token.Of(Find(tables, name)?.Query ?? "").Select(token => token.Value).Where(reached.Add).ToList().ForEach(pending.Enqueue);
+            Tokens.Of(Find(tables, name)?.Query ?? "").Select(token => token.Value).Where(reached.Add).ToList().ForEach(pending.Enqueue);
         }
     }
 

@@ -17,17 +17,17 @@ internal static class ValueLists
             forms[i].TryAdd(form, forms[i].Count);
             return new[] { $"{forms[i][form]}", constant };
         }));
-        var json = Term.Quote(JsonSerializer.Serialize(cells));
+        var json = SqlText.Quoted(JsonSerializer.Serialize(cells));
         var columns = table.Columns.Select((column, i) => $"CASE _row[{(2 * i) + 1}] "
             + string.Concat(forms[i].Select(form => $"WHEN '{form.Value}' THEN CAST({form.Key} AS {column.Type}) "))
-            + $"END AS {Term.Identifier(column.Name)}");
+            + $"END AS {SqlText.Identifier(column.Name)}");
         return $"""SELECT {string.Join(", ", columns)} FROM (SELECT unnest(from_json({json}, '[["VARCHAR"]]')) AS _row) _values""";
     }
 
     /// <summary>Replaces a string that is a whole value or is cast, and returns it. Anywhere else, DuckDB may need a literal.</summary>
     private static (string Form, string Constant) Split(string value, string replacement)
     {
-        var tokens = Token.Of(value).ToList();
+        var tokens = Tokens.Of(value).ToList();
         var at = tokens.FindIndex(token => token.Text is ['\'', ..] or "select");
         var isFree = tokens.At(at) is ['\'', ..] && (tokens.Count == 1 || (tokens.At(at - 1), tokens.At(at + 1)) is ("(", "as"));
         return isFree ? (value[..tokens[at].Start] + replacement + value[tokens[at].End..], tokens[at].Value) : (value, "");

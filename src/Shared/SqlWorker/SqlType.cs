@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Shared;
 
 namespace Cluster.Sql.Protocol;
 
@@ -26,7 +27,7 @@ internal sealed class SqlType
             && Split(text[7..^1], ',').ConvertAll(field => Split(field, ' ')) is var fields && fields.TrueForAll(words => words.Count > 1))
         {
             (_nesting, _children) = (Nesting.Struct,
-                [.. fields.Select(words => new SqlType(string.Join(' ', words[1..]), Unquoted(words[0])))]);
+                [.. fields.Select(words => new SqlType(string.Join(' ', words[1..]), SqlToken.Unquoted(words[0])))]);
         }
     }
 
@@ -134,9 +135,6 @@ internal sealed class SqlType
 
         return [.. parts, text[start..].Trim()];
     }
-
-    private static string Unquoted(string name) =>
-        name is ['"', .. var inner, '"'] ? inner.Replace("\"\"", "\"", StringComparison.Ordinal) : name;
 
     private string In(string parent) => $"struct_extract({parent}, {SqlText.Quoted(_name)})";
 

@@ -5,28 +5,17 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>Reads the tokens of one statement from left to right.</summary>
+/// <summary>Reads a statement in DuckDB's dialect, with its parameters.</summary>
 /// <exception cref="SqlFailedException">Thrown by any member on unexpected text. The message marks the position.</exception>
-internal sealed class StatementReader
+internal sealed class StatementReader : SqlCursor
 {
     private readonly SqlQuestion _question;
-    private readonly List<SqlToken> _tokens;
     private readonly Dictionary<string, object?> _values = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _unused;
-    private int _next;
 
-    public StatementReader(SqlQuestion question)
+    public StatementReader(SqlQuestion question) : base(TokensOf(question.Text))
     {
-        (_question, _tokens) = (question, [.. SqlToken.Read(question.Text)]);
-        while (_tokens is [.., { Text: ";" }])
-            _tokens.RemoveAt(_tokens.Count - 1);
-
-        if (_tokens.FindIndex(token => token.Is(";") || token.Kind == SqlTokenKind.Unclosed) is >= 0 and var fault)
-        {
-            _next = fault;
-            throw Error(Next.Is(";") ? "Give one statement at a time: the text has several." : "This quote or comment is never closed.");
-        }
-
+        _question = question;
         using var values = new BinaryReader(new MemoryStream(question.Parameters));
         for (var left = values.ReadInt32(); left > 0; left--)
             _values[values.ReadString()] = SqlValues.Read(values);
@@ -34,30 +23,9 @@ internal sealed class StatementReader
         _unused = new HashSet<string>(_values.Keys, StringComparer.OrdinalIgnoreCase);
     }
 
-    public SqlToken Next => Peek(0);
+    public SqlToken Next => TokenAt(0);
 
-    public bool IsAtEnd => _next == _tokens.Count;
-
-    /// <summary>Returns a token without reading it. After the last one, its text is empty.</summary>
-    public SqlToken Peek(int ahead) => _next + ahead < _tokens.Count
-        ? _tokens[_next + ahead]
-        : new SqlToken(SqlTokenKind.Symbol, "", _tokens is [.., var last] ? last.End : 0);
-
-    public bool Sees(params string[] words) => words.Index().All(word => Peek(word.Index).Is(word.Item));
-
-    /// <summary>Reads a sequence of keywords or symbols, if it comes next.</summary>
-    public bool Take(params string[] words)
-    {
-        var found = Sees(words);
-        _next += found ? words.Length : 0;
-        return found;
-    }
-
-    public void Expect(string word)
-    {
-        if (!Take(word))
-            throw Expected(word);
-    }
+    public SqlToken Peek(int ahead) => TokenAt(ahead);
 
     public void ExpectEnd()
     {
@@ -73,8 +41,7 @@ internal sealed class StatementReader
 
     public string Name() => Next.Kind switch
     {
-        SqlTokenKind.Word => _tokens[_next++].Text,
-        SqlTokenKind.QuotedName => Unquoted(_tokens[_next++].Text),
+        SqlTokenKind.Word or SqlTokenKind.QuotedName => ReadToken().Value,
         SqlTokenKind.Parameter => throw Error("A name cannot be a parameter. Write it in the text, if necessary with SqlQuery.FromText."),
         _ => throw Expected("a name"),
     };
@@ -108,10 +75,10 @@ internal sealed class StatementReader
     public string Text()
     {
         if (Next.Kind != SqlTokenKind.Parameter)
-            return Next.Text.StartsWith('\'') ? Unquoted(_tokens[_next++].Text) : throw Expected("a string in single quotes");
+            return Next.Text.StartsWith('\'') ? ReadToken().Value : throw Expected("a string in single quotes");
 
         var value = _values.GetValueOrDefault(Next.Text[1..]) as string ?? throw Error($"The parameter {Next.Text} needs a string value.");
-        _unused.Remove(_tokens[_next++].Text[1..]);
+        _unused.Remove(ReadToken().Text[1..]);
         return value;
     }
 
@@ -122,22 +89,19 @@ internal sealed class StatementReader
         if (!long.TryParse($"{value}", NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number > max)
             throw Expected(max == long.MaxValue ? "a whole number" : $"a whole number up to {max}");
 
-        _unused.Remove(_tokens[_next++].Text[1..]);
+        _unused.Remove(ReadToken().Text[1..]);
         return number;
     }
 
     /// <summary>Returns the text up to the end, or up to the first place outside parentheses where <paramref name="stop"/> holds.</summary>
     public string Until(Func<bool> stop)
     {
-        var (first, depth) = (_next, 0);
-        for (; !IsAtEnd && (depth > 0 || !stop()); _next++)
-        {
-            depth += Next.Is("(") ? 1 : Next.Is(")") ? -1 : 0;
-            if (depth < 0)
-                throw Error("This parenthesis was never opened.");
-        }
+        var (first, start) = (Position, Next.Start);
+        SkipUntil(stop);
+        if (Sees(")") && !stop())
+            throw Error("This parenthesis was never opened.");
 
-        return _next == first ? "" : _question.Text[_tokens[first].Start.._tokens[_next - 1].End];
+        return Position == first ? "" : _question.Text[start..TokenAt(-1).End];
     }
 
     /// <summary>Builds a query from SQL text and the parameters that it uses. The worker checks it like any other query.</summary>
@@ -157,5 +121,18 @@ internal sealed class StatementReader
 
     public SqlFailedException Error(string message) => new(MarkedPlace.Add(message, _question.Text, Next.Start));
 
-    private static string Unquoted(string text) => text[1..^1].Replace(new string(text[0], 2), text[..1], StringComparison.Ordinal);
+    protected override Exception Mismatch(string expected) => Expected(expected);
+
+    private static List<SqlToken> TokensOf(string text)
+    {
+        List<SqlToken> tokens = [.. SqlToken.Read(text)];
+        while (tokens is [.., { Text: ";" }])
+            tokens.RemoveAt(tokens.Count - 1);
+
+        if (tokens.Find(token => token.Is(";") || token.Kind == SqlTokenKind.Unclosed) is not { Text: not null } fault)
+            return tokens;
+
+        var message = fault.Is(";") ? "Give one statement at a time: the text has several." : "This quote or comment is never closed.";
+        throw new SqlFailedException(MarkedPlace.Add(message, text, fault.Start));
+    }
 }

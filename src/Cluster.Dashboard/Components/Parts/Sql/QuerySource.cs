@@ -9,10 +9,6 @@ namespace Cluster.Dashboard.Components.Parts.Sql;
 /// <param name="Columns">The columns, if they are known.</param>
 public sealed partial record QuerySource(string Name, bool IsTable, IReadOnlyList<SqlTableColumn> Columns)
 {
-    public static string Literal(string path) => $"'{path.Replace("'", "''", StringComparison.Ordinal)}'";
-
-    public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
-
     /// <summary>Returns the URL of the SQL page with a query of a quoted table or file.</summary>
     public static string Link(string source) => $"sql#{Uri.EscapeDataString($"FROM {source}")}";
 
