@@ -38,7 +38,6 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddTransient<QueryBinder>();
         services.AddSingleton<Func<QueryBinder>>(provider => provider.GetRequiredService<QueryBinder>);
         services.AddSingleton<RowsFetcher>();
-        services.AddSingleton<Metadata.IGrainPropertiesProvider, PackingSilos>();
         services.AddSingleton<SplitChooser>();
         services.AddSingleton<QueryRunner>();
         services.AddSingleton<StreamPlanner>();
