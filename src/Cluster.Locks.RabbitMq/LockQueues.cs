@@ -67,10 +67,7 @@ internal sealed class LockQueues(bool? isQuorum, ILogger logger, bool? isVersion
         return kinds;
     }
 
-    /// <summary>
-    /// The same arguments as in the first release: the broker refuses a declaration whose arguments differ from those of the existing
-    /// queue.
-    /// </summary>
+    /// <summary>These must not change: the broker refuses a declaration whose arguments differ from those of the existing queue.</summary>
     private Dictionary<string, object?> Arguments(QueueKind kind, IConnection connection)
     {
         var arguments = new Dictionary<string, object?>

@@ -20,11 +20,7 @@ public sealed class RabbitMqLocksOptions
     /// which are stored on one node. If not set, new locks use quorum queues on RabbitMQ 4 and classic queues on RabbitMQ 3. An existing
     /// lock keeps its queue.
     /// </summary>
-    /// <remarks>
-    /// RabbitMQ 4 confirms messages in classic queues before they reach the disk, so a power loss can cause tokens to repeat. On RabbitMQ
-    /// 4, set this to false while the locks are shared with programs on an older version of this package that defaults to false. The broker
-    /// refuses those programs any lock that has a quorum queue.
-    /// </remarks>
+    /// <remarks>RabbitMQ 4 confirms messages in classic queues before they reach the disk, so a power loss can repeat tokens.</remarks>
     public bool Replicated
     {
         get => WantsQuorumQueues ?? false;

@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Metadata;
 using Orleans.Runtime;
-using Orleans.Runtime.Placement;
 
 namespace Orleans.Hosting;
 
@@ -34,7 +33,6 @@ public static class ClusterLocksSiloBuilderExtensions
         services.TryAddSingleton<BackgroundClock>();
         services.AddSingleton<LockHost>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LocksEnd>();
-        services.AddSingleton<IPlacementStrategyResolver, LockShardPlacement>();
         services.AddPlacementDirector<LockShardPlacement, LockShardDirector>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LockShardBalancer>();
         services.AddSingleton<LockRecordPreference>();
@@ -45,7 +43,6 @@ public static class ClusterLocksSiloBuilderExtensions
         services.TryAddSingleton(
             provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
         services.AddSingleton<LifeWatch>();
-        services.AddSingleton<LockKeeper>();
         return builder;
     }
 }

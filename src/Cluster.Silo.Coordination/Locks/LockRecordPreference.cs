@@ -6,9 +6,7 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>
-/// Compatibility(0.2.0): Publishes in the silo's manifest that it wants shard records in registers. Earlier releases omit the property.
-/// </summary>
+/// <summary>Publishes in the silo's manifest that it wants shard records in registers.</summary>
 internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPropertiesProvider
 {
     public const string Property = "cluster-records-in-registers";

@@ -18,8 +18,8 @@ internal static class LockRestore
     public static string Raise(IEnumerable<string?> copies, TimeSpan age, long aboveToken = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(aboveToken);
-        var known = copies.OfType<string>().Select(json => JsonSerializer.Deserialize<LockShardRecord>(json)!);
-        var record = LockShardRecord.AfterLoss([.. known.Select(copy => copy.Kept ?? copy), new() { Epoch = LockToken.Epoch(aboveToken) }]);
+        var known = copies.OfType<string>().Select(LockShardRecord.Parse);
+        var record = LockShardRecord.AfterLoss([.. known, new() { Epoch = LockToken.Epoch(aboveToken) }]);
 
         // The margin grows with age, so that a second restore of a backup gets a higher epoch than the first. It grows sublinearly, so that
         // an old backup does not exhaust the epochs: 9,400 for a day, 180,000 for a year.

@@ -1,11 +1,9 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
-using Cluster.Locks.Session;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Orleans.Concurrency;
 using Orleans.Configuration;
-using Orleans.Placement;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Locks;
@@ -14,20 +12,18 @@ namespace Cluster.Silo.Locks;
 /// Hosts a shard, and hands it over on deactivation. <see cref="LockShardPlacement"/> chooses the silo. The grain is never collected as
 /// idle, because Orleans does not see the messages that reach the shard through other shards' grains.
 /// </summary>
-/// <remarks>Compatibility(0.3.0): Silos of earlier releases place it by hash.</remarks>
-[HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
+[LockShardPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType(TypeName)]
-internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records, IClusterManifestProvider manifests)
-    : Grain, ILockShardGrain, ILockLeaseGrain
+internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records) : Grain, ILockShardGrain
 {
     public const string TypeName = "lockshard";
+
+    public static readonly GrainType ShardType = GrainType.Create(TypeName);
 
     /// <summary>How long activation is retried. Registers become available shortly after the silo starts.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
-    private static readonly GrainInterfaceType LeaseInterface = GrainInterfaceType.Create(ILockLeaseGrain.TypeName);
 
     private HostedShard? _shard;
 
@@ -69,12 +65,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 
     public Task<LockBatchReply> ExchangeAsync(LockBatch batch) => Task.FromResult(host.Exchange(batch));
 
-    public Task<LeaseAnswer> LeaseAsync(LeaseCall call) =>
-        call.IsPlain || !HasOldSilo(manifests) ? _shard!.LeaseAsync(call) : throw new LockRefusedException(LeaseCalls.NeedsUpgrade);
-
-    /// <summary>Whether a silo that does not store leases may host a shard.</summary>
-    public static bool HasOldSilo(IClusterManifestProvider manifests) => manifests.Current.Silos.Values.Any(silo =>
-        silo.Grains.ContainsKey(LockShardPlacement.ShardType) && !silo.Interfaces.ContainsKey(LeaseInterface));
+    public Task<LeaseAnswer> LeaseAsync(LeaseCall call) => _shard!.LeaseAsync(call);
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 

@@ -35,7 +35,7 @@ internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterC
     {
         var reply = await ExecuteAsync(Op(RegisterOpKind.Read));
         return reply.Value is { } value
-            ? new StoredRecord(RecordHome.Register, JsonSerializer.Deserialize<LockShardRecord>(Decode(value)), reply.Version)
+            ? new StoredRecord(RecordHome.Register, LockShardRecord.Parse(Decode(value)), reply.Version)
             : new StoredRecord(RecordHome.Register, null, RegisterVersion.None);
     }
 

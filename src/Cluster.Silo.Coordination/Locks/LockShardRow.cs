@@ -13,12 +13,12 @@ internal sealed class LockShardRow(IGrainStorage storage, int shard) : IRecordSt
     private readonly JsonRow _row = new(storage, StateName, GrainOf(shard));
 
     public static GrainId GrainOf(int shard) =>
-        GrainId.Create(GrainType.Create(LockShardGrain.TypeName), GrainIdKeyExtensions.CreateIntegerKey(shard));
+        GrainId.Create(LockShardGrain.ShardType, GrainIdKeyExtensions.CreateIntegerKey(shard));
 
     public async Task<StoredRecord> ReadAsync()
     {
         var (json, eTag) = await _row.ReadAsync();
-        return new StoredRecord(RecordHome.Row, json is null ? null : JsonSerializer.Deserialize<LockShardRecord>(json), eTag);
+        return new StoredRecord(RecordHome.Row, json is null ? null : LockShardRecord.Parse(json), eTag);
     }
 
     public async Task<StoredRecord?> TryWriteAsync(StoredRecord over, LockShardRecord document)

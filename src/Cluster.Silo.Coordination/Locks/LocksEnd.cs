@@ -4,9 +4,9 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Stops the silo's remaining shards and lock sessions once it can no longer send messages, before its services are disposed.
+/// Stops the silo's remaining shards and its lock session once it can no longer send messages, before its services are disposed.
 /// </summary>
-internal sealed class LocksEnd(LockHost host, LockSession session, LockKeeper keeper) : ILifecycleParticipant<ISiloLifecycle>
+internal sealed class LocksEnd(LockHost host, LockSession session) : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(LocksEnd), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, _ => End());
@@ -15,7 +15,6 @@ internal sealed class LocksEnd(LockHost host, LockSession session, LockKeeper ke
     {
         host.AbortShards();
         session.Dispose();
-        keeper.Dispose();
         return Task.CompletedTask;
     }
 }

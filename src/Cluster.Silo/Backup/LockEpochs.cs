@@ -67,7 +67,7 @@ internal static class LockEpochs
         var (old, known) = (restored.ToLookup(copy => copy.Shard, copy => copy.Json), present.ToLookup(copy => copy.Shard, Epoch));
         return [.. Enumerable.Range(0, LockShards.Count).Select(shard =>
         {
-            var record = JsonSerializer.Deserialize<LockShardRecord>(LockRestore.Raise(old[shard], age, tokensAbove))!;
+            var record = LockShardRecord.Parse(LockRestore.Raise(old[shard], age, tokensAbove));
             return JsonSerializer.Serialize(record with { Epoch = Math.Max(record.Epoch, known[shard].DefaultIfEmpty().Max() + Unnoted) });
         })];
 
@@ -78,9 +78,5 @@ internal static class LockEpochs
     public static IEnumerable<(string State, GrainId Grain, string Json)> Rows(string[] records) =>
         records.Select((json, shard) => (LockShardRow.StateName, LockShardRow.GrainOf(shard), json));
 
-    private static long Epoch(BackupContent.LockShard copy)
-    {
-        var record = JsonSerializer.Deserialize<LockShardRecord>(copy.Json)!;
-        return (record.Kept ?? record).Epoch;
-    }
+    private static long Epoch(BackupContent.LockShard copy) => LockShardRecord.Parse(copy.Json).Epoch;
 }

@@ -32,7 +32,7 @@ public sealed partial class ClusterLocks
     /// <summary>Tries to acquire a lease of a chosen mode and duration. Renew and release it like any other lease.</summary>
     /// <returns>The lease, or null if it was not granted in time.</returns>
     /// <exception cref="ArgumentException">A property of the request is out of range.</exception>
-    /// <exception cref="LockRefusedException">The semaphore is in use with another limit, or a silo runs 0.3.0 or earlier.</exception>
+    /// <exception cref="LockRefusedException">The semaphore is in use with another limit.</exception>
     public async Task<LockLease?> TryAcquireLeaseAsync(LockLeaseRequest request, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -42,13 +42,9 @@ public sealed partial class ClusterLocks
         {
             var waited = _session.Now - began;
             var wait = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout > waited ? timeout - waited : TimeSpan.Zero;
-            var asked = call.IsPlain
-                ? Keeper(call.Name).AcquireAsync(call.Name, call.Request, call.Owner, wait)
-                : new LeaseCalls(_session.Grains, _session.Time).HoldAsync(call with { Wait = wait });
-            var reply = await asked.WaitAsync(cancellationToken).ConfigureAwait(false);
-            if (reply.Lease is { } lease)
+            if (await HoldAsync(call with { Wait = wait }, cancellationToken).ConfigureAwait(false) is { } lease)
                 return lease with { Waited = OnAnotherClock(waited) };
-            if (!reply.IsPending && wait == TimeSpan.Zero)
+            if (wait == TimeSpan.Zero)
                 return null;
         }
     }
@@ -59,7 +55,7 @@ public sealed partial class ClusterLocks
     public Task<LockLease?> RenewLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
     {
         var (request, token) = ParseLeaseId(leaseId);
-        return Keeper(name).RenewAsync(name, request, token).WaitAsync(cancellationToken);
+        return HoldAsync(new(Checked(name), request) { Token = token }, cancellationToken);
     }
 
     /// <summary>Releases a lease. Safe to retry: it never releases a later grant.</summary>
@@ -68,12 +64,11 @@ public sealed partial class ClusterLocks
     public Task<bool> ReleaseLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
     {
         var (request, token) = ParseLeaseId(leaseId);
-        return Keeper(name).ReleaseAsync(name, request, token).WaitAsync(cancellationToken);
-    }
+        return ReleaseAsync(new(Checked(name), request) { Token = token, IsRelease = true });
 
-    /// <summary>The lease of a grant that is sure to last for <paramref name="left"/> on this process's clock.</summary>
-    internal static LockLease LeaseOf(string request, long token, TimeSpan left) =>
-        new(string.Create(CultureInfo.InvariantCulture, $"{token}.{request}"), token, OnAnotherClock(left), TimeSpan.Zero);
+        async Task<bool> ReleaseAsync(LeaseCall call) =>
+            (await SendAsync(call, cancellationToken).ConfigureAwait(false)).Outcome == LeaseOutcome.Released;
+    }
 
     private static LeaseCall CallOf(LockLeaseRequest request)
     {
@@ -105,5 +100,15 @@ public sealed partial class ClusterLocks
             ? (request, token)
             : throw new ArgumentException($"'{leaseId}' is not the id of a lease. Use the one that you got when you acquired the lock.");
 
-    private ILockKeeperGrain Keeper(string name) => _session.Grains.GetGrain<ILockKeeperGrain>(LockShards.Of(Checked(name)));
+    /// <summary>Acquires or renews a lease. Returns null if the caller does not hold it.</summary>
+    private async Task<LockLease?> HoldAsync(LeaseCall call, CancellationToken cancellationToken)
+    {
+        var (outcome, token, duration) = await SendAsync(call, cancellationToken).ConfigureAwait(false);
+        return outcome == LeaseOutcome.Held
+            ? new(string.Create(CultureInfo.InvariantCulture, $"{token}.{call.Request}"), token, OnAnotherClock(duration), TimeSpan.Zero)
+            : null;
+    }
+
+    private Task<LeaseAnswer> SendAsync(LeaseCall call, CancellationToken cancellationToken) =>
+        new LeaseCalls(_session.Grains, _session.Time).SendAsync(call).WaitAsync(cancellationToken);
 }

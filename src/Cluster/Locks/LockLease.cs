@@ -6,8 +6,8 @@ namespace Cluster.Locks;
 /// <param name="Duration">
 /// How long the lock stays held without a renewal, counted from the start of the call plus <paramref name="Waited"/>. No other caller gets
 /// the lock in that time, even if processes exit, unless an operator breaks it. The duration is 98% of the requested one, which allows for
-/// clock drift. It can be less while a silo runs 0.3.0. A restore, a recovery or the loss of the shard's record ends the lease early.
-/// Only the fencing token then stops a holder whose lease is longer than <c>Cluster:Locks:Lease</c>.
+/// clock drift. A restore, a recovery or the loss of the shard's record ends the lease early. Only the fencing token then stops a holder
+/// whose lease is longer than <c>Cluster:Locks:Lease</c>.
 /// </param>
 /// <param name="Waited">How long the call waited for the lock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockLease")]

@@ -8,8 +8,8 @@ internal sealed record LockScenario
 {
     public int Silos { get; init; } = 2;
 
-    /// <summary>How many silos can keep the shard record in a register. The others run an earlier release and use only the row.</summary>
-    public int NewSilos { get; init; }
+    /// <summary>How many silos can keep the shard record in a register. The others have only the row.</summary>
+    public int SilosWithRegisters { get; init; }
 
     /// <summary>The store that loses its data at some moment, if one does.</summary>
     public RecordHome? Loses { get; init; }
@@ -17,7 +17,7 @@ internal sealed record LockScenario
     /// <summary>Whether the database fails permanently once the record is in the register.</summary>
     public bool DatabaseStaysAway { get; init; }
 
-    /// <summary>A hook for planted faults that wraps the stores of new silos.</summary>
+    /// <summary>A hook for planted faults that wraps the stores of silos.</summary>
     public Func<IRecordStore, IRecordStore> Storing { get; init; } = store => store;
 
     public int Clients { get; init; } = 3;

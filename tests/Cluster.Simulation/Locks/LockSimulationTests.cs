@@ -88,9 +88,9 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Locks_WithSilosOfBothReleases_KeepTheirPromises()
+    public void Locks_BesideASiloWithoutRegisters_KeepTheirPromises()
     {
-        var summary = Seeds.Run(UsualSeeds / 6, world => LockWorld.Run(world, PlantedFaults.Upgrading), oneIn: 2);
+        var summary = Seeds.Run(UsualSeeds / 6, world => LockWorld.Run(world, PlantedFaults.Mixed), oneIn: 2);
 
         output.WriteLine(summary.ToString());
         Assert.True(summary["moves"] > 0, summary.ToString());
@@ -100,9 +100,9 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     [InlineData(true, 3)]
     [InlineData(false, 3)]
     [InlineData(false, 2)]
-    public void Locks_WhenOneStoreLosesItsData_KeepTheirPromises(bool isRow, int newSilos)
+    public void Locks_WhenOneStoreLosesItsData_KeepTheirPromises(bool isRow, int silos)
     {
-        var losing = PlantedFaults.Losing(isRow ? RecordHome.Row : RecordHome.Register) with { NewSilos = newSilos };
+        var losing = PlantedFaults.Losing(isRow ? RecordHome.Row : RecordHome.Register) with { SilosWithRegisters = silos };
         var summary = Seeds.Run(UsualSeeds / 12, world => LockWorld.Run(world, losing), oneIn: 4);
 
         output.WriteLine(summary.ToString());
@@ -112,7 +112,7 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Locks_WhileTheDatabaseStaysAway_AreGranted()
     {
-        var away = PlantedFaults.Upgrading with { NewSilos = 3, DatabaseStaysAway = true };
+        var away = PlantedFaults.Mixed with { SilosWithRegisters = 3, DatabaseStaysAway = true };
         var summary = Seeds.Run(UsualSeeds / 12, world => LockWorld.Run(world, away), oneIn: 4);
 
         output.WriteLine(summary.ToString());
@@ -122,7 +122,7 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Locks_WhileOnlyTheirRecordMoves_LoseNothing()
     {
-        var moves = PlantedFaults.Upgrading with { Faults = LockFaults.None, NetworkIsFaulty = false };
+        var moves = PlantedFaults.Mixed with { Faults = LockFaults.None, NetworkIsFaulty = false };
         var summary = Seeds.Run(UsualSeeds / 30, world => LockWorld.Run(world, moves), oneIn: 10);
 
         output.WriteLine(summary.ToString());
@@ -150,7 +150,7 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         for (var seed = 1UL; seed <= 20; seed++)
         {
             var first = new World(seed);
-            var scenario = seed % 4 == 0 ? PlantedFaults.Upgrading : new LockScenario();
+            var scenario = seed % 4 == 0 ? PlantedFaults.Mixed : new LockScenario();
             LockWorld.Run(first, scenario);
             var second = new World(seed);
             LockWorld.Run(second, scenario);

@@ -51,10 +51,7 @@ internal static class PlantedFaults
             ["releases get lost for good"] = (new LockScenario { Leaving = WithoutReleases }, [Left, Progress]),
             ["grants get lost for good"] = (new LockScenario { Answering = WithoutSomeGrants }, [Left, Progress]),
             ["operations overtake each other"] = (new LockScenario { Leaving = OutOfOrder }, [Left, Progress, Exclusion]),
-            ["earlier releases go on in a row that the record has left"] = (
-                Changed(Upgrading, document => document.Kept is { } kept ? kept with { Role = document.Role, Kept = kept } : document),
-                [Exclusion, Tokens]),
-            ["the record moves over a later write"] = (Upgrading with { Storing = store => new BlindMove(store) }, [Exclusion, Tokens]),
+            ["the record moves over a later write"] = (Mixed with { Storing = store => new BlindMove(store) }, [Exclusion, Tokens]),
             ["a lost register is taken for an unused one"] = (
                 AfterLoss(_ => new LockShardRecord()), [Exclusion, Tokens]),
             ["the note is taken for the last epoch"] = (
@@ -62,10 +59,11 @@ internal static class PlantedFaults
             ["recovery ignores the holders in a lost record"] = (AfterLoss(record => record with { Sessions = [] }), [Exclusion]),
         };
 
-    /// <summary>Silos of both releases activate the shard, while the new ones disagree on where its record belongs.</summary>
-    public static LockScenario Upgrading => new() { Silos = 3, NewSilos = 2, FaultEvery = TimeSpan.FromMilliseconds(600), LongHolds = 0.2 };
+    /// <summary>Silos with and without registers activate the shard, and disagree on where its record belongs.</summary>
+    public static LockScenario Mixed =>
+        new() { Silos = 3, SilosWithRegisters = 2, FaultEvery = TimeSpan.FromMilliseconds(600), LongHolds = 0.2 };
 
-    public static LockScenario Losing(RecordHome store) => Upgrading with { NewSilos = 3, Loses = store };
+    public static LockScenario Losing(RecordHome store) => Mixed with { SilosWithRegisters = 3, Loses = store };
 
     private static LockScenario Changed(LockScenario scenario, Func<LockShardRecord, LockShardRecord> written) =>
         scenario with { Storing = store => new ChangedWrites(store, written) };

@@ -3,7 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>The shard's two stores and their faults. Does nothing if all silos run an earlier release.</summary>
+/// <summary>The shard's two stores and their faults. Does nothing if no silo has registers.</summary>
 internal sealed class RecordWorld(LockWorld world)
 {
     public const string Key = "locks/0";
@@ -17,22 +17,23 @@ internal sealed class RecordWorld(LockWorld world)
 
     private SeededRandom Random => world.World.Random;
 
-    private bool IsMixed => world.Scenario.NewSilos < world.Scenario.Silos;
+    private bool IsMixed => world.Scenario.SilosWithRegisters < world.Scenario.Silos;
 
     private bool IsInRegister => _registers.Peek(Key) is LockShardRecord { Role: RecordRole.Live };
 
     public SimulatedStore StoreOf(RecordHome home) => home == RecordHome.Row ? world.Store : _registers;
 
-    public SiloRecords Of(SimulatedNode silo) => new(silo, world, isNew: world.Silos.Take(world.Scenario.NewSilos).Contains(silo));
+    public SiloRecords Of(SimulatedNode silo) =>
+        new(silo, world, hasRegisters: world.Silos.Take(world.Scenario.SilosWithRegisters).Contains(silo));
 
-    /// <summary>The store that a new silo chooses for the record. During faults, its view of other silos' releases is arbitrary.</summary>
+    /// <summary>The store that a silo with registers chooses. During faults, its view of the other silos is arbitrary.</summary>
     public RecordHome Wanted() => IsMixed && (_isOver || Random.Chance(0.5)) ? RecordHome.Row : RecordHome.Register;
 
     public void Count(string what) => _summary = _summary.With(what, 1);
 
     public void BeginTrouble()
     {
-        if (world.Scenario.NewSilos == 0)
+        if (world.Scenario.SilosWithRegisters == 0)
             return;
         _registers.Faults = world.Store.Faults;
         if (world.Scenario.Faults != LockFaults.None)

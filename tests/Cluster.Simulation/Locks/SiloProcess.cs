@@ -127,14 +127,6 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
         private void TakeOver(LockShardRecord? last, object eTag)
         {
-            // A silo of an earlier release throws here when the record has left the row.
-            if (last?.Epoch == LockToken.MaxEpoch)
-            {
-                silo._activation = null;
-                silo._waiting.Clear();
-                return;
-            }
-
             var began = Now;
             var mine = silo._world.Scenario.TakeOver(last, _owner, silo._world.Times);
             silo._records.Write(

@@ -4,8 +4,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Locks;
 
 /// <summary>
-/// One silo's access to the shard record. A silo of an earlier release uses the row directly. A new silo uses <see cref="RecordStores"/>,
-/// and periodically reconciles the two stores.
+/// One silo's access to the shard record. If no silo has registers, it uses the row directly. Otherwise it uses <see cref="RecordStores"/>,
+/// and a silo with registers periodically reconciles the two stores.
 /// </summary>
 internal sealed class SiloRecords
 {
@@ -13,13 +13,14 @@ internal sealed class SiloRecords
     private readonly LockWorld _world;
     private readonly RecordStores? _stores;
 
-    public SiloRecords(SimulatedNode node, LockWorld world, bool isNew)
+    public SiloRecords(SimulatedNode node, LockWorld world, bool hasRegisters)
     {
         (_node, _world) = (node, world);
-        if (!isNew)
+        if (world.Scenario.SilosWithRegisters == 0)
             return;
-        _stores = new RecordStores(Open(RecordHome.Row), Open(RecordHome.Register), trustsRow: false);
-        ReconcileLater();
+        _stores = new RecordStores(Open(RecordHome.Row), hasRegisters ? Open(RecordHome.Register) : null, trustsRow: !hasRegisters);
+        if (hasRegisters)
+            ReconcileLater();
 
         IRecordStore Open(RecordHome home) => world.Scenario.Storing(new Store(node, world.Records, home));
     }

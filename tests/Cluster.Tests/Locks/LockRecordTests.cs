@@ -75,6 +75,20 @@ public sealed class LockRecordTests : IAsyncDisposable
     }
 
     [LongFact]
+    public async Task Lease_WhenNoSiloCanBeReached_FailsAsNotSent()
+    {
+        var silo = await StartAsync("silo-1");
+        var locks = (await _cluster.StartClientAsync()).Locks;
+        var lease = await locks.TryAcquireLeaseAsync(Name, LockCluster.MaxWait, cancellationToken: Token);
+        await _cluster.StopAsync(silo);
+
+        // The outcome is unknown until the client has noticed that its connection is closed.
+        await Eventually.GivesAsync(
+            () => Assert.ThrowsAnyAsync<ClusterException>(() => locks.RenewLeaseAsync(Name, lease!.Id, Token)),
+            failure => failure is ClusterUnreachableException);
+    }
+
+    [LongFact]
     public async Task SiloWhoseNameOrleansDrew_StartedAgainUnderAnother_GrantsLocks()
     {
         var silo = await StartAsync("Silo_0a1b2");

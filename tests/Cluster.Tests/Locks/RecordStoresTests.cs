@@ -8,7 +8,7 @@ namespace Cluster.Tests.Locks;
 /// <summary>Tests a shard's row and register sequentially. The simulation covers concurrent access.</summary>
 public sealed class RecordStoresTests
 {
-    /// <summary>A row as both releases wrote it.</summary>
+    /// <summary>A row as 0.1.0 wrote it.</summary>
     private const string Released = """
         {"Epoch":7,"Owner":"0b8f5f3e-6f0e-4b0c-9d59-0d6a1c1f7a11","LeasesLast":"00:00:15","Sessions":[],"Claims":null,"MayHaveRival":false,
         "Breaks":[{"Name":"a","IsSemaphore":false,"Through":5,"At":"2026-01-01T00:00:00+00:00","By":"me","Reason":"why","Holders":["h"]}]}
@@ -24,11 +24,11 @@ public sealed class RecordStoresTests
     {
         await Stores.ReconcileAsync(RecordHome.Register);
         Assert.Equal(7, (await Stores.FindAsync()).Epoch);
-        Assert.Equal(LockToken.MaxEpoch, JsonDocument.Parse(_row.Json!).RootElement.GetProperty("Epoch").GetInt64());
+        Assert.Equal(RecordRole.Standby, (await _row.ReadAsync()).Role);
 
         await Stores.ReconcileAsync(RecordHome.Row);
 
-        Assert.Equal(Released.ReplaceLineEndings(""), _row.Json);
+        Assert.Equal(JsonSerializer.Serialize(LockShardRecord.Parse(Released)), _row.Json);
     }
 
     [Theory]
@@ -125,7 +125,7 @@ public sealed class RecordStoresTests
     [Fact]
     public void Raise_RisesWithAge_TheTargetsNote_AndTheGivenToken()
     {
-        var note = JsonSerializer.Serialize(new LockShardRecord { Epoch = 50_000 }.InRole(RecordRole.Standby));
+        var note = JsonSerializer.Serialize(new LockShardRecord { Epoch = 50_000, Role = RecordRole.Standby });
 
         Assert.Equal(1024, Epoch(LockRestore.Raise([], TimeSpan.FromSeconds(-5))));
         Assert.Equal(7 + 1024 + 9406, Epoch(LockRestore.Raise([Released], TimeSpan.FromDays(1))));
@@ -133,7 +133,7 @@ public sealed class RecordStoresTests
         Assert.Equal(61_024, Epoch(LockRestore.Raise([Released], TimeSpan.Zero, LockToken.Of(60_000, 3))));
         Assert.Throws<ClusterException>(() => LockRestore.Raise([], TimeSpan.Zero, long.MaxValue));
 
-        static long Epoch(string json) => JsonSerializer.Deserialize<LockShardRecord>(json)!.Epoch;
+        static long Epoch(string json) => LockShardRecord.Parse(json).Epoch;
     }
 
     private async Task<LockShardRecord> TakeOverAsync()
@@ -149,7 +149,7 @@ public sealed class RecordStoresTests
         public Action? Writing { get; set; }
 
         public Task<StoredRecord> ReadAsync() =>
-            Task.FromResult(new StoredRecord(home, Json is null ? null : JsonSerializer.Deserialize<LockShardRecord>(Json), Json));
+            Task.FromResult(new StoredRecord(home, Json is null ? null : LockShardRecord.Parse(Json), Json));
 
         public async Task<StoredRecord?> TryWriteAsync(StoredRecord over, LockShardRecord document)
         {

@@ -38,7 +38,7 @@ internal sealed partial class LockShardBalancer(
         var active = snapshot.Members.Keys.Where(silo => snapshot.GetSiloStatus(silo) == SiloStatus.Active).ToList();
         if (!active.TrueForAll(known.ContainsKey))
             return false;
-        var silos = active.Where(silo => known[silo].Grains.ContainsKey(LockShardPlacement.ShardType));
+        var silos = active.Where(silo => known[silo].Grains.ContainsKey(LockShardGrain.ShardType));
         var spread = LockShardDirector.Spread(silos.Append(local.SiloAddress), snapshot);
         try
         {

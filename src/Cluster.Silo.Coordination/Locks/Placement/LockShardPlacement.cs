@@ -1,22 +1,15 @@
-using System.Diagnostics.CodeAnalysis;
 using Cluster.Locks.Protocol;
 using Cluster.Silo.Locks.Protocol;
-using Orleans.Metadata;
+using Orleans.Placement;
 using Orleans.Runtime.Placement;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>
-/// Places lock shards evenly. Compatibility(0.3.0): It is not an attribute, because earlier releases fail on a strategy that they lack.
-/// </summary>
-internal sealed class LockShardPlacement : PlacementStrategy, IPlacementStrategyResolver
-{
-    public static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);
+/// <summary>Places lock shards evenly.</summary>
+internal sealed class LockShardPlacement : PlacementStrategy;
 
-    public bool TryResolvePlacementStrategy(
-        GrainType grainType, GrainProperties? properties, [NotNullWhen(true)] out PlacementStrategy? result) =>
-        (result = grainType == ShardType ? this : null) is not null;
-}
+[AttributeUsage(AttributeTargets.Class)]
+internal sealed class LockShardPlacementAttribute() : PlacementAttribute(new LockShardPlacement());
 
 /// <summary>Implements <see cref="LockShardPlacement"/>.</summary>
 internal sealed class LockShardDirector(IClusterMembershipService membership) : IPlacementDirector

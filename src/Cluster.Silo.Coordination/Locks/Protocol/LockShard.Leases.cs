@@ -160,11 +160,6 @@ internal sealed partial class LockShard
         }
     }
 
-    private RecordedSession[] RecordLeases() =>
-        StoredLeases.Select(lease => lease.Terms with { Token = lease.Claim.Token }).ToList() is { Count: > 0 } leases
-            ? [new(_owner, LockShardRecord.UnknownClients.Route, LeaseLabel) { Leases = leases }]
-            : [];
-
     private void CompleteLeases(TimeSpan now)
     {
         foreach (var lease in _leases.Values.Where(lease => lease.Stage == lease.SavedStage).ToList())

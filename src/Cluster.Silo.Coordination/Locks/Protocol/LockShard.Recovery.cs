@@ -17,7 +17,7 @@ internal sealed partial class LockShard
     private void BeginRecovery(LockShardRecord? last, TimeSpan now)
     {
         _windowEnd = now + _settings.ReclaimWindow;
-        if (last is null || last.Sessions.Count == 0)
+        if (last is null or { Sessions: [], Leases: [] })
             return;
 
         var handedOver = last.Claims is not null;
@@ -29,8 +29,8 @@ internal sealed partial class LockShard
 
         var leaseEnd = handedOver ? _times.LeaseEnd(now) : now + _leasesLast;
         var aloneAt = handedOver && !last.MayHaveRival ? now : now + _leasesLast;
-        RestoreLeases(last.Sessions.SelectMany(s => s.Leases ?? []), aloneAt, now);
-        foreach (var recorded in last.Sessions.Where(s => s.Leases is null))
+        RestoreLeases(last.Leases, aloneAt, now);
+        foreach (var recorded in last.Sessions)
         {
             var session = new ShardSession(recorded.Id, handedOver ? SessionState.HandedOver : SessionState.Awaited)
             {

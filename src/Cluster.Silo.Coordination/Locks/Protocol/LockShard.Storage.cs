@@ -87,8 +87,7 @@ internal sealed partial class LockShard
         if (IsOutdated)
             return LockShardRecord.AfterLoss([Record() with { Epoch = _observedEpoch }]);
 
-        // Compatibility(0.3.0): Only a successor of 0.3.0 needs the claims of leases.
-        var claims = _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values).Concat(StoredLeases.Select(l => l.Claim));
+        var claims = _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values);
         return Record() with
         {
             MayHaveRival = now < _soleAuthorityAt,
@@ -200,11 +199,8 @@ internal sealed partial class LockShard
         Epoch = Epoch,
         Owner = _owner,
         LeasesLast = _awaited > 0 ? _leasesLast : _times.RecoveryWait,
-        Sessions =
-        [
-            .. _sessions.Values.Where(s => s.Route is not null).Select(s => new RecordedSession(s.Id, s.Route!, s.Label)),
-            .. RecordLeases(),
-        ],
+        Sessions = [.. _sessions.Values.Where(s => s.Route is not null).Select(s => new RecordedSession(s.Id, s.Route!, s.Label))],
+        Leases = [.. StoredLeases.Select(lease => lease.Terms with { Token = lease.Claim.Token })],
         Breaks = [.. _breaks],
     };
 

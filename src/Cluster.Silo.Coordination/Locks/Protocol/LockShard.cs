@@ -95,6 +95,7 @@ internal sealed partial class LockShard
             Owner = owner,
             LeasesLast = last?.LeasesLast > times.RecoveryWait ? last.LeasesLast : times.RecoveryWait,
             Sessions = last?.Sessions ?? [],
+            Leases = last?.Leases ?? [],
             Breaks = last?.Breaks ?? [],
         };
     }

@@ -7,13 +7,13 @@ namespace Cluster.Contracts.Locks;
 /// A simulated client. Like <see cref="LockChannel"/>, it waits for a publisher confirm before it handles the next delivery.
 /// </summary>
 /// <param name="consuming">The connection that receives deliveries.</param>
-/// <param name="publishing">The connection for publishing: the same one, or one that outlives the attempt.</param>
+/// <param name="publishing">The connection for publishing, which outlives the attempt.</param>
 /// <param name="turn">The attempt.</param>
 /// <param name="strand">The process.</param>
 /// <param name="hasMessages">Whether the queue had messages when it was declared.</param>
 /// <param name="timeoutSteps">The number of steps to wait before probing again. Like leases, it differs among clients.</param>
 internal sealed class ModelClient(
-    ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int timeoutSteps)
+    ModelConnection consuming, ModelConnection publishing, TokenTurn turn, Strand strand, bool hasMessages, int timeoutSteps)
 {
     private const int StepsOfHolding = 12;
     private readonly Queue<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries = new();
@@ -21,17 +21,15 @@ internal sealed class ModelClient(
     /// <summary>Acquires the lock. Returns false if a connection closes first.</summary>
     public bool Take()
     {
-        if (turn.KnocksFirst && !hasMessages && !Publish(turn.Knock))
+        if (!hasMessages && !Publish(turn.Knock))
             return false;
         consuming.Requests.Enqueue(new ModelRequest(Consume: true));
-        if (!turn.KnocksFirst && !Publish(turn.Knock))
-            return false;
-        for (var waited = 0; turn.State() != TurnState.Held; waited++)
+        for (var waited = 0; turn.State != TurnState.Held; waited++)
         {
             if (!Read())
                 return false;
             var step = _deliveries.TryDequeue(out var delivery) ? turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered)
-                : waited > timeoutSteps ? turn.LookAgain()
+                : waited > timeoutSteps ? turn.RestartDraining()
                 : TurnStep.None;
             if (!Do(step))
                 return false;
@@ -48,17 +46,20 @@ internal sealed class ModelClient(
         for (var step = 1; step <= StepsOfHolding; step++)
         {
             // A failed publish alone does not lose the lock.
-            if (step % 3 == 0 && !Do(turn.WhileHeld[step / 3 % turn.WhileHeld.Count]()) && consuming.IsCut)
+            if (step % 3 == 0 && !Do(WhileHeld(step / 3)) && consuming.IsCut)
                 return;
             if (!Read()
                 || (_deliveries.TryDequeue(out var delivery) && !Do(turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered))))
             {
                 return;
             }
-            if (turn.State() == TurnState.Overtaken)
+            if (turn.State == TurnState.Overtaken)
                 return;
         }
     }
+
+    /// <summary>The holder's periodic actions: it asks, and in between refreshes the token in both ways.</summary>
+    private TurnStep WhileHeld(int round) => round % 2 == 0 ? turn.Ask(0) : turn.Refresh(canPublish: round % 4 == 1);
 
     private bool Do(TurnStep step)
     {

@@ -17,13 +17,6 @@ public sealed class TokenTurnModelTests
     public void TokenTurn_WithKillsCutsAndRestarts_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker()), iter: Schedule.Times(300));
 
-    /// <summary>Simulates an upgrade: one or two of the three clients run the protocol of cb6f639.</summary>
-    [LongTheory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void TokenTurn_BesideReleasedPrograms_ExcludesAndTokensRise(int released) =>
-        Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), released), iter: Schedule.Times(300));
-
     [LongFact]
     public void TokenTurn_AtABrokerThatServesTheNextWithoutAWord_TokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), isDivided: true), iter: Schedule.Times(300));
@@ -166,7 +159,7 @@ public sealed class TokenTurnModelTests
             Assert.Throws<FormatException>(() => TurnMessage.Read(System.Text.Encoding.ASCII.GetBytes(body))).Message,
             StringComparison.Ordinal);
 
-    private static void Run((int Strand, int Fate, int Dice)[] choices, ModelBroker broker, int released = 0, bool isDivided = false)
+    private static void Run((int Strand, int Fate, int Dice)[] choices, ModelBroker broker, bool isDivided = false)
     {
         var grants = new GrantsOfAModel();
         var held = new ModelConnection?[Clients];
@@ -184,13 +177,11 @@ public sealed class TokenTurnModelTests
                     var connection = Connect(strand);
                     if (publishing.IsCut)
                         publishing = Connect(strand);
-                    var turn = client < released ? ModelTurn.Released() : ModelTurn.Today();
-                    var work = new ModelClient(
-                        connection, client < released ? connection : publishing, turn, strand, broker.HasMessages,
-                        timeoutSteps: 100 * (client + 1));
+                    var turn = new TokenTurn(Guid.NewGuid());
+                    var work = new ModelClient(connection, publishing, turn, strand, broker.HasMessages, timeoutSteps: 100 * (client + 1));
                     if (work.Take())
                     {
-                        grants.Add(turn.Token(), newest);
+                        grants.Add(turn.Token, newest);
                         granted++;
                         held[client] = connection;
                         work.Hold();

@@ -2,11 +2,10 @@ using System.Text;
 using Cluster.Locks.RabbitMq;
 using Microsoft.Extensions.Logging.Abstractions;
 using RabbitMQ.Client;
-using RabbitMQ.Client.Exceptions;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>Tests both queue types, and compatibility with release cb6f639, whose queue arguments are the constants here.</summary>
+/// <summary>Tests both queue types, and the queues that 0.1.0 created, whose arguments are the constants here.</summary>
 public sealed partial class RabbitMqLockTests
 {
     private static readonly Dictionary<string, object?> ReleasedClassic =
@@ -55,20 +54,12 @@ public sealed partial class RabbitMqLockTests
 
     /// <summary>Two queues for one name would be two independent locks.</summary>
     [Fact]
-    public async Task Acquire_NewReplicatedLock_IsRefusedToReleasedPrograms_AndGivenToThoseWithoutReplicated()
+    public async Task Acquire_NewReplicatedLock_IsSharedWithProgramsWithoutReplicated()
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = true });
         await using var others = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = false });
         await using (await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation))
-        {
             Assert.Null(await others.CreateLock(Name).TryAcquireAsync(TimeSpan.Zero, Cancellation));
-            await using var connection = await ConnectAsync();
-            await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancellation);
-            var refused = await Assert.ThrowsAsync<OperationInterruptedException>(
-                () => channel.QueueDeclareAsync(
-                    Queue, durable: true, exclusive: false, autoDelete: false, ReleasedClassic, cancellationToken: Cancellation));
-            Assert.Equal((ushort?)406, refused.ShutdownReason?.ReplyCode);
-        }
 
         await using var held = await others.CreateLock(Name).AcquireAsync(MaxWait, Cancellation);
         Assert.Equal(2, held.FencingToken);

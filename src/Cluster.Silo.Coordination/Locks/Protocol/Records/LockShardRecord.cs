@@ -1,6 +1,8 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
+using Cluster.Silo.Migrations;
 
 namespace Cluster.Silo.Locks.Protocol;
 
@@ -14,10 +16,7 @@ internal sealed record LockShardRecord
     /// <summary>Epochs to skip after the record is lost. Covers activations that the note missed while its store was down.</summary>
     public const long LossMargin = 1024;
 
-    /// <summary>
-    /// A placeholder for the clients of a lost record. It never checks in, so the shard waits for its lease to expire. Silos of earlier
-    /// releases send to its route as they would to a crashed client.
-    /// </summary>
+    /// <summary>Stands for the clients of a lost record. It never checks in, so the shard waits for its lease to expire.</summary>
     public static readonly RecordedSession UnknownClients = new(Guid.Empty, "sys.client/unknown+clients", "unknown clients");
 
     /// <summary>Increases with each activation.</summary>
@@ -48,16 +47,19 @@ internal sealed record LockShardRecord
     [Id(5)]
     public IReadOnlyList<LockBreakRecord> Breaks { get; init; } = [];
 
+    /// <summary>The role of this document in its store.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RecordRole Role { get; init; }
 
-    /// <summary>The record or the note, in a document that is not live.</summary>
-    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public LockShardRecord? Kept { get; init; }
+    /// <summary>The locks whose holders have no session.</summary>
+    [Id(9)]
+    public IReadOnlyList<RecordedLease> Leases { get; init; } = [];
 
     /// <summary>Whether this record replaces a lost one, and no activation has taken over yet.</summary>
     [JsonIgnore]
     public bool IsAfterLoss => Owner == Guid.Empty && Sessions.Count > 0;
+
+    public static LockShardRecord Parse(string json) => JsonSerializer.Deserialize<LockShardRecord>(LockRecordMigration.Apply(json))!;
 
     /// <summary>Builds a replacement for a lost record from its older copies and epoch notes.</summary>
     public static LockShardRecord AfterLoss(IReadOnlyList<LockShardRecord> known) => new()
@@ -69,11 +71,4 @@ internal sealed record LockShardRecord
     };
 
     public bool IsOfSameActivation(LockShardRecord other) => Epoch == other.Epoch && Owner == other.Owner;
-
-    /// <summary>
-    /// Returns the document that stores this record in a role. Compatibility(0.2.0): Silos of earlier releases ignore roles, so a document
-    /// that is not live carries the maximum epoch. That stops their activation and keeps them from starting another.
-    /// </summary>
-    public LockShardRecord InRole(RecordRole role) =>
-        role == RecordRole.Live ? this : new LockShardRecord { Epoch = LockToken.MaxEpoch, Role = role, Kept = this };
 }

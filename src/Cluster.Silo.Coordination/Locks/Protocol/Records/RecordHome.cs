@@ -3,7 +3,7 @@ namespace Cluster.Silo.Locks.Protocol;
 /// <summary>The two stores of a shard's record.</summary>
 internal enum RecordHome
 {
-    /// <summary>A row of grain storage, the only store that earlier releases know.</summary>
+    /// <summary>A row of grain storage.</summary>
     Row,
 
     /// <summary>A strong register.</summary>

@@ -116,5 +116,5 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
     };
 
     private Task<StoredRecord?> WriteAsync(StoredRecord over, RecordRole role, LockShardRecord record) =>
-        (over.Home == RecordHome.Row ? rows : Registers).TryWriteAsync(over, record.InRole(role));
+        (over.Home == RecordHome.Row ? rows : Registers).TryWriteAsync(over, record with { Role = role });
 }

@@ -8,10 +8,10 @@ internal sealed record StoredRecord(RecordHome Home, LockShardRecord? Document, 
 {
     public RecordRole Role => Document?.Role ?? RecordRole.Missing;
 
-    /// <summary>The record or note in the document, or an empty record if there is no document.</summary>
-    public LockShardRecord Record => Document?.Kept ?? Document ?? new LockShardRecord();
+    /// <summary>The record or note in the document, without its role, or an empty record if there is no document.</summary>
+    public LockShardRecord Record => Document is null ? new() : Document with { Role = RecordRole.Live };
 
-    public long Epoch => Record.Epoch;
+    public long Epoch => Document?.Epoch ?? 0;
 
     /// <summary>Whether an activation could take over here. A shard that was never used begins in its row.</summary>
     public bool IsLive => Role == RecordRole.Live || (Role == RecordRole.Missing && Home == RecordHome.Row);

@@ -14,6 +14,10 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     [Alias("Exchange"), ResponseTimeout("00:00:01")]
     Task<LockBatchReply> ExchangeAsync(LockBatch batch);
 
+    /// <summary>Serves a stored lease. Every call can be repeated, and a waiting request keeps its queue position while it is.</summary>
+    [Alias("Lease"), ResponseTimeout("00:00:03")]
+    Task<LeaseAnswer> LeaseAsync(LeaseCall call);
+
     /// <summary>
     /// Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.
     /// </summary>

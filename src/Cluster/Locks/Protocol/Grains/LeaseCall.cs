@@ -1,16 +1,5 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>A lock shard's calls for stored leases. Silos of 0.3.0 and earlier lack this interface.</summary>
-[Alias(TypeName), GrainInterfaceType(TypeName)]
-internal interface ILockLeaseGrain : IGrainWithIntegerKey
-{
-    const string TypeName = "Cluster.Locks.ILockLeaseGrain";
-
-    /// <summary>Every call can be repeated. A waiting request keeps its queue position while the caller keeps repeating it.</summary>
-    [Alias("Lease"), ResponseTimeout("00:00:03")]
-    Task<LeaseAnswer> LeaseAsync(LeaseCall call);
-}
-
 /// <summary>Acquires a lease if it has <see cref="Terms"/>. Otherwise renews or releases the lease with <see cref="Token"/>.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LeaseCall")]
 internal sealed record LeaseCall([property: Id(0)] string Name, [property: Id(1)] string Request)
@@ -33,11 +22,6 @@ internal sealed record LeaseCall([property: Id(0)] string Name, [property: Id(1)
 
     [Id(7)]
     public bool IsRelease { get; init; }
-
-    /// <summary>
-    /// Compatibility(0.3.0): Whether older silos can serve this call, and can respect its lease after they take over the shard.
-    /// </summary>
-    public bool IsPlain => Duration is null && Terms?.Mode is null or LockMode.Exclusive;
 }
 
 [GenerateSerializer, Alias("Cluster.Locks.LeaseOutcome")]
