@@ -154,10 +154,10 @@ public sealed partial class ClusterSagas
             return new SagaHandle(this, _grains, sagaId, await StartInTurnAsync(sagaId, start, cancellationToken).ConfigureAwait(false));
 
         // A start that can never succeed must fail now, while the transaction can still abort.
-        var checking = saga.CheckStartAsync(start, cancellationToken);
+        bool isNew;
         try
         {
-            await SagaHandle.OnUpgradedSiloAsync(checking, "start a saga in a transaction").ConfigureAwait(false);
+            isNew = await saga.CheckStartAsync(start, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsUnanswered(failure, cancellationToken) || failure is OutcomeUnknownException)
         {
@@ -166,7 +166,6 @@ public sealed partial class ClusterSagas
             throw;
         }
 
-        var isNew = await checking.ConfigureAwait(false);
         var transaction = new ClusterTransaction(scope, cancellationToken);
         transaction.Send(new CommittedStart(sagaId, start), $"{StartKey}/{sagaId}/{start.Request}");
         transaction.NonGrain.Observe(new StartAfterCommit(saga, start));

@@ -157,7 +157,7 @@ public sealed class SagaHandle
     /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     /// <exception cref="OutcomeUnknownException">No reply arrived. The saga may have been terminated.</exception>
     public Task TerminateAsync(string reason, string? by = null, CancellationToken cancellationToken = default) =>
-        OnUpgradedSiloAsync(Grain.TerminateAsync(Order(SagaAction.Terminate, null, reason, by), cancellationToken), "terminate sagas");
+        Grain.TerminateAsync(Order(SagaAction.Terminate, null, reason, by), cancellationToken);
 
     /// <summary>Deletes the finished saga with its state and history. Its ID can then start a new saga.</summary>
     /// <exception cref="SagaInterventionException">The saga has not ended, or something still needs it.</exception>
@@ -181,26 +181,13 @@ public sealed class SagaHandle
             throw new ArgumentException("The name of a signal must have 1 to 64 letters, digits, '-' or '_'.", nameof(name));
         ThrowIfInTransaction();
         var signal = new SagaSignal(name, SagaPayload.Compact(payload), ActorName(by), default) { BaseTypes = baseTypes };
-        return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
+        return Grain.SignalAsync(signal, cancellationToken);
     }
 
     private static string ActorName(string? by)
     {
         var actor = by ?? Environment.UserName;
         return actor.Length <= 100 ? actor : actor[..100];
-    }
-
-    internal static async Task OnUpgradedSiloAsync(Task call, string ability)
-    {
-        try
-        {
-            await call.ConfigureAwait(false);
-        }
-        catch (TypeLoadException e)
-        {
-            // Compatibility(0.4.0): A silo throws this exception for a method that it does not have.
-            throw new SagaInterventionException($"A silo of an earlier version cannot {ability}. Upgrade all silos, then repeat this.", e);
-        }
     }
 
     private Task InterveneAsync(SagaAction action, string? step, string reason, string? by, CancellationToken cancellationToken) =>

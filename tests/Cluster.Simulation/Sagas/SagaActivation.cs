@@ -23,7 +23,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
     public void Begin() => world.Store.Read(node, Key, (value, eTag) =>
     {
         _eTag = eTag;
-        var record = ((SagaRecord?)value)?.Unsealed();
+        var record = (SagaRecord?)value;
         world.Effects.TakingOver(saga.Number, record);
         _wasSettled = record is { IsSettled: true };
         if (record is not null && world.IsTroubled && world.World.Random.Chance(0.02))
@@ -102,7 +102,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             switch (effect)
             {
                 case SagaEffect.Save save:
-                    Save(world.Fault == SagaFault.NoSeal ? save.Record : save.Record.Sealed(), wasUnknown: false);
+                    Save(save.Record, wasUnknown: false);
                     break;
                 case SagaEffect.Run run when saga.KindOf(run.Step) == SagaStepKind.Signal:
                     ApplySignal(run.Step);

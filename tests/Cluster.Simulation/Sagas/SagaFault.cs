@@ -50,9 +50,6 @@ public enum SagaFault
     /// <summary>A termination reports the steps that it interrupts as not having happened.</summary>
     TerminationHidesAttempts,
 
-    /// <summary>Records are not sealed, so a silo of an earlier release can drive them.</summary>
-    NoSeal,
-
     /// <summary>A build without the saga's compensations runs it.</summary>
     RunsChangedBuild,
 

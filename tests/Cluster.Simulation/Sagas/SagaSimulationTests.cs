@@ -22,7 +22,6 @@ public sealed class SagaSimulationTests
         [SagaFault.AcceptsLateSignals] = "took a signal after its due time",
         [SagaFault.AnswersBeforeDurable] = "was acknowledged, and the saga has not ended",
         [SagaFault.TerminationHidesAttempts] = "is Refused and in effect",
-        [SagaFault.NoSeal] = "an old silo drives",
         [SagaFault.RunsChangedBuild] = @"is compensated and step \d+ is done",
         [SagaFault.AbandonsChildren] = "was undone while its child ran",
         [SagaFault.HidesTerminationFromParent] = @"^saga \d has not ended",

@@ -75,7 +75,7 @@ internal sealed class SagaWorld
     public long ETagOf(string key) => Store.ETag(key);
 
     /// <summary>The saga's current durable record.</summary>
-    public SagaRecord? Stored(SimulatedSaga saga) => ((SagaRecord?)Store.Peek($"saga/{saga.Number}"))?.Unsealed();
+    public SagaRecord? Stored(SimulatedSaga saga) => (SagaRecord?)Store.Peek($"saga/{saga.Number}");
 
     public static SeedSummary Run(World world, SagaFault fault = SagaFault.None) => new SagaWorld(world, fault).Run();
 
@@ -121,9 +121,6 @@ internal sealed class SagaWorld
         Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () =>
             Operate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
         Repeat(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(150), () => Callers.Call(World.Random.Pick(_silos)));
-        var oldSilo = World.AddNode("old-silo");
-        oldSilo.Start(node => new OldSiloProcess(this, node));
-        Repeat(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(900), ((OldSiloProcess)oldSilo.Process!).TakeOver);
         World.Schedule(TimeSpan.FromMilliseconds(100), Look);
         World.RunUntil(End);
         return Check(summary);

@@ -60,7 +60,7 @@ public sealed class SagaRunsTests
         Assert.Null(driver.Terminate(who, why, Now));
 
         var saved = Assert.IsType<SagaEffect.Save>(Assert.Single(driver.Advance(Now))).Record;
-        Assert.InRange(TypedValue.Write(Serializer, saved.Sealed()).Length, 1, ClusterRegisters.MaxValueBytes);
+        Assert.InRange(TypedValue.Write(Serializer, saved).Length, 1, ClusterRegisters.MaxValueBytes);
         Assert.Equal(("terminate", why), (saved.Interventions[^1].Action, saved.Interventions[^1].Reason));
     }
 
@@ -74,7 +74,7 @@ public sealed class SagaRunsTests
                 step, old => old with { State = SagaStepState.Compensated, CanCompensate = true, Error = new string('世', length) }, Now);
         }
 
-        Assert.InRange(TypedValue.LengthOf(TypedValue.Write(Serializer, record.Fitted().Sealed())), 1, ClusterRegisters.MaxValueBytes);
+        Assert.InRange(TypedValue.LengthOf(TypedValue.Write(Serializer, record.Fitted())), 1, ClusterRegisters.MaxValueBytes);
     });
 
     [Fact]

@@ -164,10 +164,6 @@ public sealed partial class SagaTests
         var filter = new SagaFilter { Text = id, State = SagaState.Terminated };
         await Eventually.TrueAsync(async () => (await Sagas.FindAsync(filter, cancellationToken: Token)).Total == 1, "it is listed");
         Assert.DoesNotContain(script.Events, act => act is "pivot" or "undo one");
-
-        // An older client does not know this state, so it keeps polling. An older silo compares the step names.
-        await Refuses<ClusterException>(Said, Grain(saga).GetStatusAsync(end.Revision, TimeSpan.FromSeconds(1), Token));
-        Assert.Equal(end.Steps.Count + 1, (await StoredAsync(saga)).Value!.Steps.Count);
     }
 
     [Fact]

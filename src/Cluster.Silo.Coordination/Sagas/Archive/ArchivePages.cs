@@ -102,6 +102,7 @@ internal sealed class ArchivePages(int shard, IServiceProvider services, Seriali
         using (var expanding = new BrotliStream(new MemoryStream(JsonSerializer.Deserialize<byte[]>(json)!), CompressionMode.Decompress))
             expanding.CopyTo(bytes);
 
-        return serializer.Deserialize<Dictionary<string, SagaRecord>>(bytes.ToArray())!;
+        return serializer.Deserialize<Dictionary<string, SagaRecord>>(bytes.ToArray())!
+            .ToDictionary(saga => saga.Key, saga => saga.Value.Migrated(), StringComparer.Ordinal);
     }
 }

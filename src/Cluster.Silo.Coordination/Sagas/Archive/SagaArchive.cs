@@ -113,6 +113,6 @@ internal sealed class SagaArchive(int shard, SagaServices services)
     private async Task<List<(string Id, RegisterValue<SagaRecord> Read)>> ReadAsync(IEnumerable<string> ids, CancellationToken token) =>
     [
         .. (await services.Registers.ReadReservedAsync<SagaRecord>([.. ids.Select(id => ReservedNames.Sagas + id)], token))
-            .Select(read => (read.Key[ReservedNames.Sagas.Length..], read.Value)),
+            .Select(read => (read.Key[ReservedNames.Sagas.Length..], read.Value with { Value = read.Value.Value?.Migrated() })),
     ];
 }

@@ -38,8 +38,11 @@ internal sealed partial class SagaGrain
     public async Task ReportChildAsync(ChildReport report, CancellationToken cancellationToken)
     {
         // Only a fresh read can show that the report is not needed: a second activation may have started the child.
-        var (stored, step) = ((await Register.ReadAsync(cancellationToken: cancellationToken)).Value, report.Parent.Step);
-        if (stored is null || stored.Incarnation != report.Parent.Incarnation || !stored.Steps[step].AwaitsChild)
+        var (stored, step) = ((await Register.ReadAsync(cancellationToken: cancellationToken)).Value?.Migrated(), report.Parent.Step);
+        var isOwnParent = stored?.Incarnation == report.Parent.Incarnation;
+
+        // An archived parent has ended, and its register has no steps.
+        if (!isOwnParent || stored!.ArchivePage is not null || !stored.Steps[step].AwaitsChild)
             return;
 
         await RefreshAsync(cancellationToken);

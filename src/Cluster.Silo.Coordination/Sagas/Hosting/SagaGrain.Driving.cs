@@ -111,7 +111,7 @@ internal sealed partial class SagaGrain
             try
             {
                 TimeSpan? timeToLive = record.IsSettled ? services.KeepFor : null;
-                var result = await Register.CompareAndSetAsync(_version, record.Sealed(), timeToLive, _stopping.Token);
+                var result = await Register.CompareAndSetAsync(_version, record, timeToLive, _stopping.Token);
                 if (driver != _driver || (!result.Succeeded && result.Current.Value?.Stamp != record.Stamp))
                     return false;
                 _version = result.Current.Version;

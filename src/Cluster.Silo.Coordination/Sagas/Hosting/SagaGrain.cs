@@ -18,8 +18,6 @@ namespace Cluster.Silo.Sagas.Hosting;
 [GrainType("saga")]
 internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaGrain, IDisposable
 {
-    private const string TerminatedRevision = "terminated";
-
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     /// <summary>The status that the index assumes for an unsettled saga until the saga reports another.</summary>
@@ -44,7 +42,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private Register<SagaRecord> Register => services.Registers.GetReserved<SagaRecord>(ReservedNames.Sagas + Id);
 
-    private string Revision => Known is { State: SagaState.Terminated } ? TerminatedRevision : $"{_activation}.{_changes}";
+    private string Revision => $"{_activation}.{_changes}";
 
     /// <summary>The latest record that is known to be durable.</summary>
     private SagaRecord? Known => _driver?.Durable ?? _loaded;
@@ -120,9 +118,6 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return null;
         }
 
-        // Compatibility(0.2.0): Only an older client keeps polling. It does not know that this state is final, and would wait forever.
-        if (known == TerminatedRevision && record.State == SagaState.Terminated)
-            throw new ClusterException($"The saga {Id} has no result. {record.Failure}");
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
         {
             await Task.WhenAny(_changed.Task, Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken));
@@ -208,8 +203,10 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             if (_loaded is { IsSettled: true } settled && settled.Incarnation == found.Value?.Incarnation)
                 return;
 
-            var whole = found.Value is { } stored ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored) : null;
-            (_loaded, _version) = (whole?.Unsealed(), found.Exists ? found.Version : RegisterVersion.None);
+            var whole = found.Value?.Migrated() is { } stored
+                ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored)
+                : null;
+            (_loaded, _version) = (whole, found.Exists ? found.Version : RegisterVersion.None);
             (_isLoaded, _isListed, _listing) = (true, false, null);
             if (_loaded is { IsSettled: false } record)
             {

@@ -28,6 +28,6 @@ internal sealed class SagaProgress(ClusterRegisters registers) : ISagaProgress
             return [];
 
         var records = await registers.ReadReservedAsync<SagaRecord>([.. keys.Select(RegisterOf)], CancellationToken.None);
-        return [.. keys.Where(key => matches(records[RegisterOf(key)].Value, StepKey.Parse(key)))];
+        return [.. keys.Where(key => matches(records[RegisterOf(key)].Value?.Migrated(), StepKey.Parse(key)))];
     }
 }

@@ -30,7 +30,7 @@ internal static class HistoryView
                 : run.Error ?? run.Trace.LastError ?? (IsLast(record, run) ? record.Steps[run.Step].Error : null),
         });
 
-        // Steps without a run record: they are still running, or an earlier release ended them.
+        // Steps without a run record: they are still running, or 0.1.0 stored their end.
         var others = Enumerable.Range(0, record.Steps.Count)
             .Where(step => record.Steps[step].StartedAt is not null && !record.Runs.Any(run => run.Step == step && IsLast(record, run)))
             .Select(step =>

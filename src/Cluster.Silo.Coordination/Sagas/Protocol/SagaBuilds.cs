@@ -25,7 +25,7 @@ internal static class SagaBuilds
 
     private static string? Difference(SagaRecord record, StepRecord stored, PlannedStep planned) => stored switch
     {
-        // Compatibility(0.1.0): Release 0.1.0 stored neither stages nor the pivot.
+        // Records that 0.1.0 stored have neither stages nor the pivot.
         { Stage: not null } when stored.IsPivot != planned.IsPivot => stored.IsPivot ? "is no longer the pivot" : "has become the pivot",
         { Stage: { } stage } when stage != planned.Stage => $"has moved from stage {stage + 1} to stage {planned.Stage + 1}",
         { CanCompensate: true } or { State: SagaStepState.Compensating } when !planned.CanCompensate => "has lost its compensation",

@@ -1,4 +1,5 @@
 using Cluster.Sagas;
+using Cluster.Silo.Migrations;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
@@ -81,16 +82,17 @@ internal sealed record SagaRecord
     /// <summary>Whether a step needs attention. A step that has not begun matters only while the saga goes forward.</summary>
     public bool IsStuck(StepRecord step) => step.IsStuck && (State == SagaState.Running || step.State != SagaStepState.Waiting);
 
-    /// <summary>
-    /// The part of a settled record that stays in its register. Compatibility(0.4.0): The step tells the users of an older silo why.
-    /// </summary>
+    /// <summary>The record in its present form. Every reader of a register or an archive page calls this.</summary>
+    public SagaRecord Migrated() => this with { Steps = SagaMigration.Apply(Steps, step => step.Name) };
+
+    /// <summary>The part of a settled record that stays in its register.</summary>
     public SagaRecord Archived(string page) => new()
     {
         Kind = Kind,
         Version = Version,
         Incarnation = Incarnation,
         State = State,
-        Steps = [new StepRecord { Name = "[archived]" }],
+        Steps = [],
         Data = [],
         StartedAt = StartedAt,
         EndedAt = EndedAt,

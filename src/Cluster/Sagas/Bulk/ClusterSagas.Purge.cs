@@ -29,12 +29,10 @@ public sealed partial class ClusterSagas
 
         return purged;
 
-        async Task<string[]> ListAsync(int shard, string after)
+        Task<string[]> ListAsync(int shard, string after)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var listing = inspector.ListReservedAsync(shard, ReservedNames.Sagas, after);
-            await SagaHandle.OnUpgradedSiloAsync(listing, "purge sagas").ConfigureAwait(false);
-            return await listing.ConfigureAwait(false);
+            return inspector.ListReservedAsync(shard, ReservedNames.Sagas, after);
         }
     }
 
@@ -51,7 +49,6 @@ public sealed partial class ClusterSagas
         await Parallel.ForEachAsync(ids.Except(starting).GroupBy(SagaShards.Of), options, async (shard, token) =>
         {
             var purging = _grains.GetGrain<ISagaShardGrain>(shard.Key).PurgeAsync([.. shard], filter, token);
-            await SagaHandle.OnUpgradedSiloAsync(purging, "purge sagas").ConfigureAwait(false);
             Interlocked.Add(ref purged, await purging.ConfigureAwait(false));
         }).ConfigureAwait(false);
         return purged;

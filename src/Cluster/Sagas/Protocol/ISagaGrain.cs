@@ -59,9 +59,7 @@ internal interface ISagaGrain : IGrainWithStringKey
     Task ReportChildAsync(ChildReport report, CancellationToken cancellationToken);
 
     /// <summary>Ensures that the saga has a driver. Does nothing if the saga does not exist.</summary>
-    /// <returns>
-    /// The time until which the saga needs no call, or null. Compatibility(0.2.0): Older silos return nothing, which Orleans reads as null.
-    /// </returns>
+    /// <returns>The time until which the saga needs no call, or null.</returns>
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:05")]
     Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken);
 }
@@ -97,10 +95,5 @@ internal enum SagaAction
     Retry,
     Skip,
     Cancel,
-
-    /// <summary>
-    /// Compatibility(0.2.0): Never sent to <see cref="ISagaGrain.InterveneAsync"/>, because older silos treat an unknown action as a
-    /// cancel.
-    /// </summary>
     Terminate,
 }

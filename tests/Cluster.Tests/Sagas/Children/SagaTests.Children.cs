@@ -99,6 +99,19 @@ public sealed partial class SagaTests
     }
 
     [Fact]
+    public async Task Child_ThatEndsAfterItsParentWasArchived_DeliversItsReport()
+    {
+        var (parent, child) = await StartParentAsync();
+        await parent.TerminateAsync("not wanted", cancellationToken: Token);
+        var settled = await Eventually.GivesAsync(() => StoredAsync(parent), stored => stored.Value!.IsSettled);
+        await Record(parent).CompareAndSetAsync(settled.Version, settled.Value!.Archived("1/0"), cancellationToken: Token);
+
+        await CompleteAsync(child, stars: 1);
+
+        await Eventually.GivesAsync(() => child.GetStatusAsync(Token), end => end is { State: SagaState.Completed, PendingMessages: 0 });
+    }
+
+    [Fact]
     public async Task Parent_WhoseChildsStateIsTooLarge_RollsBackWithoutAChild()
     {
         var id = New().Id;
