@@ -64,7 +64,6 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddLifecycleParticipant<DirectCallReceiver>();
         services.AddSingleton<IPlacementStrategyResolver, ParticipantPlacementResolver>();
         services.AddPlacementDirector<ParticipantPlacement, ParticipantDirector>();
-        services.AddSingleton<LendingSilos>();
         services.AddSingleton<SequencerServices>();
         services.AddKeyedTransient(typeof(ITransactionalState<>), KeyedService.AnyKey, typeof(TransactionalState<>));
         builder.AddGrainExtension<ITransactionParticipantExtension, TransactionParticipantExtension>();

@@ -210,7 +210,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         {
             var participant = Find(name) ?? throw new SimulationFailedException($"{name} is not active.");
             if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0
-                || participant.Record.HasLoans)
+                || participant.Record.Items.Values.Any(item => Loan.IsMark(item.Value)))
             {
                 throw new SimulationFailedException($"After all faults ended there is still something left: {participant}");
             }

@@ -38,6 +38,23 @@ public sealed class ClearedStateTests
     }
 
     [LongFact]
+    public async Task State_ThatWasOnlyRead_LeavesNoRecord()
+    {
+        await using var aging = await AgingCluster.StartAsync(1);
+        var order = aging.Client.Grains.GetGrain<IShortOrderGrain>("unknown");
+
+        Assert.Empty(await aging.Client.Transactions.ReadAsync(_ => order.ReadAsync(), null, Token));
+
+        await Eventually.GivesAsync(
+            async () =>
+            {
+                await aging.DeactivateGrainsAsync();
+                return await aging.ListReservedAsync(ParticipantStore.Prefix);
+            },
+            names => names is [ParticipantStore.Prefix + EpochFloor.Name]);
+    }
+
+    [LongFact]
     public async Task ClearedState_IsTransactional_LosesItsRecord_AndStartsAgainInALaterEpoch()
     {
         await using var aging = await AgingCluster.StartAsync(2);

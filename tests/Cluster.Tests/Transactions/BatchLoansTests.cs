@@ -15,7 +15,7 @@ public sealed class BatchLoansTests
     [Fact]
     public void HotItems_AreBorrowed_UpToTheLimit()
     {
-        var writes = Settle(canLend: true, (X, [1]), (Y, [2]));
+        var writes = Settle((X, [1]), (Y, [2]));
 
         Assert.Equal(Loan.Mark, writes[X]);
         Assert.Equal([2], writes[Y]);
@@ -23,10 +23,7 @@ public sealed class BatchLoansTests
     }
 
     [Fact]
-    public void HotItem_OfAParticipantThatCannotLend_IsWrittenThere() => Assert.Equal([1], Settle(canLend: false, (X, [1]))[X]);
-
-    [Fact]
-    public void HotItem_ThatIsTooLarge_IsWrittenAtItsParticipant() => Assert.Equal([1, 2, 3], Settle(canLend: true, (X, [1, 2, 3]))[X]);
+    public void HotItem_ThatIsTooLarge_IsWrittenAtItsParticipant() => Assert.Equal([1, 2, 3], Settle((X, [1, 2, 3]))[X]);
 
     [Fact]
     public void BorrowedItem_ThatGrowsTooLarge_MakesTheBatchBeginAgain()
@@ -89,13 +86,13 @@ public sealed class BatchLoansTests
         Assert.Equal([Y], BorrowedItemsCodec.Decode(home[Home.Item]).Keys);
     }
 
-    private Dictionary<DeclaredItem, byte[]?> Settle(bool canLend, params (DeclaredItem Item, byte[]? Value)[] written)
+    private Dictionary<DeclaredItem, byte[]?> Settle(params (DeclaredItem Item, byte[]? Value)[] written)
     {
         var loans = new BatchLoans(_policy, new HashSet<DeclaredItem>(), DeclaredRules.Standard);
         var (values, writes) = (written.ToDictionary(write => write.Item, _ => (byte[]?)null), written.ToDictionary());
         _policy.Use(values.Keys);
         foreach (var item in values.Keys)
-            loans.Read(item, null, canLend, TimeSpan.Zero);
+            loans.Read(item, null, TimeSpan.Zero);
         Assert.True(loans.TryFill(null, values) && loans.TrySettle(Home, values, writes));
         return writes;
     }

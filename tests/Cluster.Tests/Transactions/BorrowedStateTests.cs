@@ -1,4 +1,5 @@
 using Cluster.Silo.Transactions.Durability;
+using Cluster.Silo.Transactions.Protocol;
 using Cluster.Silo.Transactions.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Transactions;
@@ -83,10 +84,14 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
         }
     }
 
-    private async Task<bool> IsLentAsync(IAccountGrain account) =>
-        (await cluster.Silos[0].Services.GetRequiredService<ParticipantStore>().ReadAsync(account.GetGrainId().ToString()))
-            .Value is { } record
-        && ParticipantRecordCodec.Decode(record).HasLoans;
+    /// <summary>Whether the state is lent, or a prepared transaction would lend it.</summary>
+    private async Task<bool> IsLentAsync(IAccountGrain account)
+    {
+        var stored = await cluster.Silos[0].Services.GetRequiredService<ParticipantStore>().ReadAsync(account.GetGrainId().ToString());
+        var record = stored.Value is { } bytes ? ParticipantRecordCodec.Decode(bytes) : ParticipantRecord.Empty;
+        return record.Items.Values.Select(item => item.Value).Concat(record.Prepared.Values.SelectMany(promise => promise.Writes.Values))
+            .Any(value => Loan.IsMark(value));
+    }
 
     private IAccountGrain Account(string name) => cluster.Client.Grains.GetGrain<IAccountGrain>(name);
 }

@@ -82,15 +82,16 @@ public sealed class ParticipantRecordCodecTests
         Assert.Equal(0, ParticipantRecordCodec.OwnerOf([]));
     }
 
-    [Fact]
-    public void Encode_WithALoanOrItsPromise_HasALayoutThatTheFirstReleaseRefuses()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Record_WithALoanOrItsPromise_IsReadUnderBothLayoutNumbers(byte layout)
     {
         var promised = Full.Prepare(Full.Prepared[Session] with { Writes = default(ArrayMap<string, byte[]?>).With("x", Loan.Mark) });
         var lent = promised.Commit(promised.Prepared[Session], remembers: true, isAcknowledged: true);
 
-        Assert.Equal([2, 3, 3], new[] { Full, promised, lent }.Select(record => (int)ParticipantRecordCodec.Encode(record)[0]));
-        Assert.True(ParticipantRecordCodec.HasPromises(ParticipantRecordCodec.Encode(promised)));
-        var decoded = ParticipantRecordCodec.Decode(ParticipantRecordCodec.Encode(lent));
+        Assert.True(ParticipantRecordCodec.HasPromises([layout, .. ParticipantRecordCodec.Encode(promised)[1..]]));
+        var decoded = ParticipantRecordCodec.Decode([layout, .. ParticipantRecordCodec.Encode(lent)[1..]]);
         Assert.True(Loan.IsMark(decoded.Items["x"].Value));
         Assert.True(decoded.Committed[Session].IsAcknowledged);
     }

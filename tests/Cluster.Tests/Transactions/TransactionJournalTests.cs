@@ -20,7 +20,7 @@ public sealed class TransactionJournalTests
         See(3, TransactionEventKind.Committed);
         See(4, TransactionEventKind.Begun);
 
-        Assert.Equal([1, 3, 4], _journal.List(_ => true, 10).Select(Number).Order());
+        Assert.Equal([1, 3, 4], _journal.Find(new TransactionFilter()).Select(Number).Order());
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class TransactionJournalTests
         foreach (var number in Enumerable.Range(1, 100))
             See(number, TransactionEventKind.Begun);
 
-        Assert.Equal(3, _journal.List(_ => true, 10).Length);
+        Assert.Equal(3, _journal.Find(new TransactionFilter()).Length);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class TransactionJournalTests
 
     private static TransactionId Id(int number) => new(1, 9, number, 1);
 
-    private static int Number(TransactionStatus status) => Enumerable.Range(1, 9).Single(number => Id(number).Name == status.Name);
+    private static int Number(AttemptMark mark) => Enumerable.Range(1, 9).Single(number => Id(number).Name == mark.Name);
 
     private void See(int number, TransactionEventKind kind, string participant = "a") => _journal.Record(Id(number), participant, kind);
 }

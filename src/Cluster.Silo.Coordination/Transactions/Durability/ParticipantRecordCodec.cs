@@ -19,10 +19,7 @@ internal static class ParticipantRecordCodec
     /// </summary>
     private const byte LayoutBefore = 1;
 
-    /// <summary>
-    /// Encoded like <see cref="Layout"/>. Compatibility(0.1.0): Version 0.1.0 rejects this number, so it never mistakes a
-    /// <see cref="Loan.Mark"/> for a value.
-    /// </summary>
+    /// <summary>The number under which 0.2.0 to 0.5.0 stored <see cref="Layout"/> if a record had a <see cref="Loan.Mark"/>.</summary>
     private const byte LayoutWithLoans = 3;
     private const int FlagsAt = 1;
     private const int OwnerAt = 10;
@@ -43,7 +40,7 @@ internal static class ParticipantRecordCodec
     {
         var writer = _writer ??= new ByteWriter();
         writer.Clear();
-        writer.Write(record.HasLoans ? LayoutWithLoans : Layout);
+        writer.Write(Layout);
         writer.Write(record.Prepared.IsEmpty ? (byte)0 : HasPromisesFlag);
         writer.Write(record.Stamp.Epoch);
         writer.Write(record.Stamp.Owner);

@@ -72,10 +72,7 @@ internal sealed partial class ParticipantHost
             (record, version) = (_participant.Record, _version);
         }
 
-        // Compatibility(0.4.0): Silos of 0.4.0 do not know the floor. So a record that was only read stays until some state in the cluster
-        // has been cleared.
-        var mayDelete = !record.Items.IsEmpty || services.Floor.Known > 0;
-        if (mayDelete && await services.Floor.TryRaiseAsync(record.Stamp.Epoch))
+        if (await services.Floor.TryRaiseAsync(record.Stamp.Epoch))
             await services.Store.DeleteAsync(name, version);
     }
 }

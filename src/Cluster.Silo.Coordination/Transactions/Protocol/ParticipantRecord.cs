@@ -30,30 +30,6 @@ internal sealed record ParticipantRecord
         && ForgottenThrough == default
         && Items.Values.All(item => item.Value is null);
 
-    /// <summary>Whether an item is lent, or a prepared transaction would lend one.</summary>
-    public bool HasLoans
-    {
-        get
-        {
-            foreach (var (_, item) in Items)
-            {
-                if (Loan.IsMark(item.Value))
-                    return true;
-            }
-
-            foreach (var (_, prepared) in Prepared)
-            {
-                foreach (var (_, value) in prepared.Writes)
-                {
-                    if (Loan.IsMark(value))
-                        return true;
-                }
-            }
-
-            return false;
-        }
-    }
-
     /// <summary>Returns the record that a new activation writes over this one to take ownership.</summary>
     /// <param name="owner">The activation's unique ID.</param>
     /// <param name="floor">The new epoch is above this one, too.</param>

@@ -69,7 +69,7 @@ internal sealed partial class TransactionParticipant
         if (request.Access == Access.Write)
             session.Writes = session.Writes.With(request.Item, request.Value);
         var value = request.Access == Access.Write ? null : session.Writes.TryGetValue(request.Item, out var own) ? own : latest;
-        var reply = new OperationReply(request.Transaction, _name, session.Id, request.Number, value) { CanLend = request.CanBorrow };
+        var reply = new OperationReply(request.Transaction, _name, session.Id, request.Number, value);
         session.Results[request.Number] = reply;
         Reply(from, reply);
     }

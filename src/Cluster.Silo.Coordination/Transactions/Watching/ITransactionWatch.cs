@@ -11,9 +11,6 @@ namespace Cluster.Silo.Transactions.Watching;
 [Alias("Cluster.Silo.Transactions.ITransactionWatch")]
 internal interface ITransactionWatch : IGrainService
 {
-    [Alias("List")]
-    Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit);
-
     [Alias("Find")]
     Task<AttemptMark[]> FindAsync(TransactionFilter filter);
 

@@ -13,9 +13,6 @@ internal sealed class TransactionInspector(
     IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time,
     ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
 {
-    /// <summary>The default capacity of a silo's journal.</summary>
-    private const int MaxOfFirstRelease = 1000;
-
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     public async Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
@@ -25,7 +22,7 @@ internal sealed class TransactionInspector(
     {
         // Merge before filtering, because each silo has a partial view. One may show an attempt as prepared while another knows that it
         // committed, and only a third may know the participant in the filter.
-        var (marks, silent) = await AskAllAsync(silo => FindAsync(silo, filter));
+        var (marks, silent) = await AskAllAsync(silo => silo.FindAsync(filter));
         var found = marks.SelectMany(part => part)
             .GroupBy(mark => mark.Name, StringComparer.Ordinal)
             .Select(parts => parts.Aggregate((one, other) => one.With(other)))
@@ -68,25 +65,6 @@ internal sealed class TransactionInspector(
 
     public Task LastReportAsync(CoordinatorReport report) => ReportAsync(report);
 
-    private static async Task<AttemptMark[]> FindAsync(ITransactionWatch silo, TransactionFilter filter)
-    {
-        try
-        {
-            return await silo.FindAsync(filter);
-        }
-        catch (TypeLoadException)
-        {
-            // Compatibility(0.1.0): During a rolling upgrade, a silo of the first release lacks this method. List its journal and filter
-            // the entries here.
-            return
-            [
-                .. (await silo.ListAsync(null, MaxOfFirstRelease))
-                    .Where(status => !(status.StartedAt < filter.From) && !(status.StartedAt >= filter.To))
-                    .Select(status => AttemptMark.Of(status.Name, status.Events, status.Participants, filter)),
-            ];
-        }
-    }
-
     private async Task<(List<TAnswer> Answers, List<string> Silent)> AskAllAsync<TAnswer>(Func<ITransactionWatch, Task<TAnswer>> ask)
     {
         var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToList();
@@ -105,7 +83,7 @@ internal sealed class TransactionInspector(
         }
         catch (Exception failure)
         {
-            // Search results name the silos that did not respond. An older silo may not support every method.
+            // Search results name the silos that did not respond.
             logger.NotAsked(failure, member.Name);
             return (false, default);
         }

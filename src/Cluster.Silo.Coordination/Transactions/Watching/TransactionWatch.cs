@@ -30,9 +30,6 @@ internal sealed class TransactionWatch(
     }
 
     // Runs off the grain scheduler, because it may scan a thousand attempts.
-    public Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
-        Task.Run(() => journal.List(status => state is null || status.State == state, limit));
-
     public Task<AttemptMark[]> FindAsync(TransactionFilter filter) => Task.Run(() => journal.Find(filter));
 
     public Task<TransactionStatus[]> DescribeAsync(string[] names) => Task.Run(() => journal.Describe(names));

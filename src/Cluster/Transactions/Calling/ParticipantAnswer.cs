@@ -55,10 +55,6 @@ internal sealed record ParticipantAnswer
     [Id(13)]
     public string? Silo { get; init; }
 
-    /// <summary>See <see cref="OperationReply.CanLend"/>.</summary>
-    [Id(14)]
-    public bool CanLend { get; init; }
-
     public static ParticipantAnswer Of(ParticipantReply reply, string? asker)
     {
         var answer = new ParticipantAnswer
@@ -72,7 +68,7 @@ internal sealed record ParticipantAnswer
         {
             VoteReply vote => answer with { Vote = vote.Vote, Cause = vote.Cause },
             AppliedReply => answer with { IsApplied = true },
-            OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value, CanLend = operation.CanLend },
+            OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value },
             SessionEndedReply ended => answer with { IsEnded = true, Cause = ended.Cause },
             InquiryReply inquiry => answer with { InquiryResult = inquiry.Result },
             _ => throw new ArgumentException($"A {reply.GetType().Name} cannot be sent.", nameof(reply)),
@@ -84,7 +80,7 @@ internal sealed record ParticipantAnswer
         { Vote: { } vote } => new VoteReply(Transaction, Participant, Session, vote, Cause),
         { InquiryResult: { } result } => new InquiryReply(Transaction, Participant, Session, result),
         { Operation: { } operation, Refusal: null } =>
-            new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
+            new OperationReply(Transaction, Participant, Session, operation, Value),
         { IsEnded: true } => new SessionEndedReply(Transaction, Participant, Session, Cause ?? AbortCause.SessionLost),
         { IsApplied: true } => new AppliedReply(Transaction, Participant, Session),
         _ => throw new InvalidOperationException($"A response from {Participant} is empty."),

@@ -15,7 +15,7 @@ internal sealed record SendEffect(string Participant, ParticipantRequest Request
 internal sealed record SetDecisionEffect(TransactionId Transaction, Decision Decision) : CoordinatorEffect;
 
 /// <summary>Reports the result of an operation.</summary>
-internal sealed record OperationDoneEffect(int Operation, byte[]? Value, bool CanLend = false) : CoordinatorEffect;
+internal sealed record OperationDoneEffect(int Operation, byte[]? Value) : CoordinatorEffect;
 
 /// <summary>Reports the outcome to the caller. Emitted once.</summary>
 internal sealed record OutcomeEffect(TransactionOutcome Outcome, AbortCause? Cause) : CoordinatorEffect;

@@ -5,13 +5,7 @@ internal abstract record ParticipantReply(TransactionId Transaction, string Part
 
 /// <summary>The result of an operation.</summary>
 internal sealed record OperationReply(TransactionId Transaction, string Participant, SessionId? Session, int Number, byte[]? Value)
-    : ParticipantReply(Transaction, Participant, Session)
-{
-    /// <summary>
-    /// Whether the requester may borrow the item in this session. Compatibility(0.1.0): Older participants never set this.
-    /// </summary>
-    public bool CanLend { get; init; }
-}
+    : ParticipantReply(Transaction, Participant, Session);
 
 /// <summary>The session ended without preparing, so the attempt must abort.</summary>
 internal sealed record SessionEndedReply(TransactionId Transaction, string Participant, SessionId? Session, AbortCause Cause)

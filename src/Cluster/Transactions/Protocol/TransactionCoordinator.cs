@@ -217,7 +217,7 @@ internal sealed partial class TransactionCoordinator
 
         part.Session = reply.Session;
         if (part.Pending.Remove(reply.Number, out var pending))
-            _effects.Add(new OperationDoneEffect(pending.Operation, reply.Value, reply.CanLend));
+            _effects.Add(new OperationDoneEffect(pending.Operation, reply.Value));
     }
 
     private void Receive(SnapshotReply reply, Part part)

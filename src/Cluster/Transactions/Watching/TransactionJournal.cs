@@ -58,13 +58,6 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         }
     }
 
-    /// <summary>Lists the retained attempts, newest first.</summary>
-    public TransactionStatus[] List(Func<TransactionStatus, bool> isWanted, int limit)
-    {
-        lock (_gate)
-            return [.. _order.Reverse().Select(id => _entries[id].Status(id)).Where(isWanted).Take(limit)];
-    }
-
     /// <summary>Returns marks for the newest attempts in the filter's time range.</summary>
     public AttemptMark[] Find(TransactionFilter filter)
     {

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>The sequencer's interface for participants. A silo that has it in its manifest can read records with lent states.</summary>
+/// <summary>The sequencer's interface for participants.</summary>
 [Alias("Cluster.Transactions.IStateBorrower")]
 internal interface IStateBorrower : IGrainWithIntegerKey
 {

@@ -32,7 +32,10 @@ internal sealed class SequencerHost : IDisposable
     public SequencerHost(string home, SequencerServices services)
     {
         _services = services;
-        _sequencer = new BatchSequencer(Id, home, new BatchSequencerSettings { RememberFor = services.RememberFor }, watch: services.Watch);
+        _sequencer = new BatchSequencer(Id, home, new BatchSequencerSettings { RememberFor = services.RememberFor }, watch: services.Watch)
+        {
+            MayBorrow = services.MayBorrow,
+        };
         _timer = services.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _gathering = services.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -77,7 +80,6 @@ internal sealed class SequencerHost : IDisposable
         {
             foreach (var request in requests)
                 _callers[request.Key] = route;
-            _sequencer.MayBorrow = _services.Lenders.MayBorrow;
             _sequencer.Submit(
                 requests, submission.Session, new DeclaredAcknowledgement(submission.Through, [.. submission.Open]), _services.Now);
         });
@@ -129,7 +131,6 @@ internal sealed class SequencerHost : IDisposable
         Limit(_asked);
         Limit(_routes);
         Limit(_silos);
-        _sequencer.MayBorrow = _services.Lenders.MayBorrow;
         _sequencer.Tick(_services.Now);
     });
 

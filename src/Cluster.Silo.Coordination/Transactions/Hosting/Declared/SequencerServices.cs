@@ -21,13 +21,11 @@ internal sealed class SequencerServices
 
     public SequencerServices(
         ILocalSiloDetails silo, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time,
-        TransactionJournal journal,
-        LendingSilos lenders, IOptions<ClusterTransactionsOptions> options)
+        TransactionJournal journal, IOptions<ClusterTransactionsOptions> options)
     {
-        Lenders = lenders;
         (Silo, Peers, _runner, Serializer, Time) = (silo.Name, peers, runner, serializer, time);
         (_startedAt, _began) = (time.GetUtcNow(), time.GetTimestamp());
-        RememberFor = options.Value.RememberDeclaredFor;
+        (RememberFor, MayBorrow) = (options.Value.RememberDeclaredFor, options.Value.BorrowStates);
         Watch = options.Value.Journal > 0 ? new Watching.BatchWatch(journal, time) : null;
     }
 
@@ -39,7 +37,7 @@ internal sealed class SequencerServices
 
     public PeerSender Peers { get; }
 
-    public LendingSilos Lenders { get; }
+    public bool MayBorrow { get; }
 
     public TimeSpan RememberFor { get; }
 

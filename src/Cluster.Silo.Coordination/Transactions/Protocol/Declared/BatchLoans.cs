@@ -24,11 +24,11 @@ internal sealed class BatchLoans(BorrowingPolicy policy, IReadOnlySet<DeclaredIt
     public bool IsNeeded => skipped.Count + _lent.Count + _wanted.Count > 0;
 
     /// <summary>Records that an item was read under its participant's lock.</summary>
-    public void Read(DeclaredItem item, byte[]? value, bool canLend, TimeSpan now)
+    public void Read(DeclaredItem item, byte[]? value, TimeSpan now)
     {
         if (Loan.IsMark(value))
             _lent.Add(item);
-        if (canLend && policy.Wants(item, now) && policy.Fits(item, value))
+        if (policy.Wants(item, now) && policy.Fits(item, value))
             _wanted.Add(item);
     }
 

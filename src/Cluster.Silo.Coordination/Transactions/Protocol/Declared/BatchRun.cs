@@ -74,7 +74,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         _values[item] = done.Value;
         if (_isAtHome)
             return _reading.Count == 0;
-        _loans!.Read(item, done.Value, done.CanLend, now);
+        _loans!.Read(item, done.Value, now);
         if (_reading.Count == 0)
             ReadNext();
         return false;

@@ -42,11 +42,11 @@ internal sealed class BatchSequencer(
 
     private bool HasBatchWork => _waiting.Count > 0 || _runs.Count > 0 || _finishing.Count > 0;
 
-    /// <summary>While it is false, the sequencer borrows nothing and returns what it has.</summary>
+    /// <summary>If it is false, the sequencer borrows nothing and returns what it has.</summary>
     public bool MayBorrow
     {
         get => _borrowing.IsAllowed;
-        set => _borrowing.IsAllowed = value;
+        init => _borrowing.IsAllowed = value;
     }
 
     /// <summary>When the sequencer stops waiting for more requests for the next batch. The host must tick it at this time.</summary>

@@ -25,9 +25,9 @@ internal sealed class EnlistedResponse : Response
     public static EnlistedResponse Wrap(Response inner, Enlistments enlistments, string silo, bool showsException = false) =>
         new() { _inner = inner, _enlistments = enlistments, Silo = silo, _showsException = showsException };
 
-    /// <summary>The silo that ran the call. Compatibility(0.4.0): Null from an older silo, which accepts no calls over links.</summary>
+    /// <summary>The silo that ran the call.</summary>
     [Id(3)]
-    public string? Silo { get; private set; }
+    public string Silo { get; private set; } = "";
 
     public Response Inner => _inner;
 

@@ -116,8 +116,8 @@ internal sealed class TransactionOutgoingFilter(IServiceProvider services, ILogg
         if ((call.Response ?? context.Response) is not { } response)
             return null;
         var enlisted = _bridge?.Inspect(response, scope) ?? response as EnlistedResponse;
-        if (enlisted?.Silo is { } silo)
-            _sender.Value.Learn(context.TargetId, silo);
+        if (enlisted is not null)
+            _sender.Value.Learn(context.TargetId, enlisted.Silo);
         return enlisted?.TakeEnlistments();
     }
 
