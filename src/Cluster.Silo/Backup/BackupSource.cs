@@ -77,7 +77,7 @@ internal sealed class BackupSource(
         CancellationToken cancellationToken)
     {
         using var writer = new BackupWriter(to, cancellationToken, tables is not null);
-        await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity?.FirstEpoch ?? 0));
+        await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity.FirstEpoch));
         foreach (var content in tables ?? [])
             await writer.WriteAsync(content);
 

@@ -17,7 +17,7 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders,
     public string[] Silos => [.. Holders.SelectMany(names => names).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     /// <summary>Selects the voting replicas. Returns null unless each shard has a quorum, which has every acknowledged write.</summary>
-    public static CutPlan? ForBackup(IReadOnlyList<BackupHostStatus> silos, MapIdentity? identity)
+    public static CutPlan? ForBackup(IReadOnlyList<BackupHostStatus> silos, MapIdentity identity)
     {
         if (Newest(silos, identity) is not { IsDisputed: false } map)
             return null;
@@ -96,6 +96,6 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders,
     private static IReadOnlyList<ReplicaMember> Deciders(ReplicaConfiguration configuration) =>
         configuration.IsActive || configuration.SourceEpoch == 0 ? configuration.Members : configuration.Sources;
 
-    private static RegisterMap? Newest(IEnumerable<BackupHostStatus> silos, MapIdentity? identity) =>
+    private static RegisterMap? Newest(IEnumerable<BackupHostStatus> silos, MapIdentity identity) =>
         silos.Select(silo => silo.ParseMap()).OfType<RegisterMap>().Where(map => map.Identity == identity).MaxBy(map => map.Revision);
 }

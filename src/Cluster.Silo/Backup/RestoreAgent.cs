@@ -172,7 +172,7 @@ internal sealed partial class RestoreAgent(
     {
         var staged = new StagedState(storage.Folder, order.Id);
         var isSeed = order.Abandoned is null && staged.IsWaiting;
-        var isOld = new RegisterMapFile(storage.Folder).Latest is { } kept && (kept.Identity?.FirstEpoch ?? 0) < order.Applied;
+        var isOld = new RegisterMapFile(storage.Folder).Latest is { } kept && kept.Identity.FirstEpoch < order.Applied;
         if (isOld || (isSeed && Directory.Exists(storage.Folder)))
         {
             RequireFolderFree();

@@ -26,7 +26,7 @@ internal sealed class RestoreSeed(
     /// <summary>Silos that miss the notification find the order by polling well within this time.</summary>
     private static readonly TimeSpan HoldUntilStopped = TimeSpan.FromSeconds(25);
 
-    /// <summary>Compatibility(0.1.0): A lower bound for the creation time of version 0.1.0 maps, which do not record it.</summary>
+    /// <summary>A lower bound for the creation time of the maps that 0.1.0 founded, which do not record it.</summary>
     private static readonly DateTimeOffset FirstRelease = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private string[] GivenUp => RegisterMaster.GivenUp(options.Value);
@@ -181,7 +181,6 @@ internal sealed class RestoreSeed(
         RefuseSecond(last);
         if (last?.Floor >= order.Floor)
             throw new ClusterException("Another restore or recovery was ordered meanwhile. Nothing was changed; try again.");
-        await orders.RaiseFormatAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

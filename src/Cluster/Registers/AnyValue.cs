@@ -7,7 +7,7 @@ namespace Cluster.Registers;
 /// <c>Get&lt;AnyValue&gt;(name)</c>. It cannot be written.
 /// </summary>
 /// <param name="Type">
-/// The name of the type that was written. Empty if the value was written by an earlier release that did not record types.
+/// The name of the type that was written. Empty if 0.1.0 stored the value, because it recorded no types.
 /// </param>
 /// <param name="Text">
 /// The value as a string, for numbers, strings, booleans, dates, times and similar types. Null for other types and for a null value.

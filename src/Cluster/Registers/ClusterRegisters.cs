@@ -362,8 +362,8 @@ public sealed partial class ClusterRegisters
                 + $"Nothing was written to register '{name}'."),
             RegisterReplyKind.NoQuorum when ReferenceEquals(reply, RegisterReply.NotAdmitted) => throw new QuorumUnreachableException(
                 $"Nothing happened to register '{name}'. {Admission.Explain("register operations")}", mayHaveTakenEffect: false),
-            RegisterReplyKind.NoQuorum when reply.IsDenied => throw new AccessDeniedException(reply.Reason!),
-            RegisterReplyKind.NoQuorum when reply.IsOverQuota => throw new RegisterQuotaException(
+            RegisterReplyKind.Denied => throw new AccessDeniedException(reply.Reason!),
+            RegisterReplyKind.OverQuota => throw new RegisterQuotaException(
                 $"Nothing was written to register '{name}'. {reply.Reason}"),
             RegisterReplyKind.NoQuorum when reply.Reason is { } reason => throw new QuorumUnreachableException(
                 $"Register '{name}' is not served. {reason} The operation had no effect.", mayHaveTakenEffect: false),

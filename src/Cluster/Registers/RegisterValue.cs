@@ -37,6 +37,6 @@ public sealed record RegisterValue<T>
     /// <summary>Gets the ID of the <see cref="RegisterLease"/> that holds the value, or null if there is none.</summary>
     public string? Lease { get; init; }
 
-    /// <summary>Gets when the value expires, by the silos' clocks. Null if it never does, or if the silo runs 0.3.0 or earlier.</summary>
+    /// <summary>Gets when the value expires, by the silos' clocks. Null if it never does.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 }

@@ -16,7 +16,7 @@ namespace Cluster.Shapes;
 /// </param>
 internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail)
 {
-    /// <summary>The member's name. Compatibility(0.3.0): Versions up to 0.3 stored none.</summary>
+    /// <summary>The member's name. Shapes that 0.3.0 and earlier stored have none.</summary>
     public string? Name { get; init; }
 
     /// <summary>The members of an enum.</summary>
@@ -104,9 +104,7 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
         return bytes.ToArray();
     }
 
-    /// <summary>
-    /// Encodes the names, which <see cref="Encode"/> leaves out, as one more shape. Compatibility(0.3.0): Versions up to 0.3 ignore it.
-    /// </summary>
+    /// <summary>Encodes the names, which <see cref="Encode"/> leaves out, as one more shape.</summary>
     public byte[] EncodeNames()
     {
         var parts = Parts.Select(part => string.Join(
@@ -124,7 +122,7 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
     public byte[] EncodeDefaults() =>
         EncodeText(DefaultsMark + string.Join(' ', Parts.Index().Where(part => part.Item.HasOtherDefault).Select(part => part.Index)));
 
-    /// <summary>Encodes a text as the name of a shape, which readers of all versions skip.</summary>
+    /// <summary>Encodes a text as the name of a shape, which readers of the value skip.</summary>
     public static byte[] EncodeText(string text) => new TypeShape(text, [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
 
     /// <summary>The index of the part that describes a part's type.</summary>

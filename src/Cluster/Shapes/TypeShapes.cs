@@ -148,7 +148,7 @@ internal sealed class KnownShape(TypeShape shape)
     public byte[] Alone => field ??= Encode([this]);
 
     /// <summary>
-    /// Whether stored shapes are this one alone. Compatibility(0.4.0): Earlier versions left out its end: the defaults, or also the names.
+    /// Whether stored shapes are this one alone. Those that 0.4.0 and earlier stored lack its end: the defaults, or also the names.
     /// </summary>
     public bool Describes(ReadOnlySpan<byte> stored) => Alone.AsSpan().StartsWith(stored);
 

@@ -101,8 +101,7 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
         {
             if (!members.TryGetValue(key, out var old))
             {
-                // Compatibility(0.3.0): Versions up to 0.3 omitted some members from shapes. In a later shape, this is an ID that Orleans
-                // derived from a name.
+                // Shapes that 0.3.0 and earlier stored omit some members. In a later shape, this is an ID that Orleans derived from a name.
                 Put(key, change.Stored.Parts[stored].HasParameters is null ? field : throw Unsupported(change, stored, own));
             }
             else if (change.Match(stored, own).TryGetValue(old, out var continued))

@@ -46,19 +46,6 @@ public sealed class BackupEdgeTests : IDisposable
     }
 
     [LongFact]
-    public async Task Restore_OnceOrdered_KeepsSilosOfEarlierReleasesFromStarting()
-    {
-        await using var cluster = await RestartingCluster.StartAsync(1);
-        await WriteBackupAsync([]);
-
-        await RestoreAsync(cluster);
-
-        var database = cluster.Silos["silo-1"].Services.GetServices<GrainDatabase>().Single();
-        await using var format = database.Source.CreateCommand("SELECT Format FROM ClusterStorage");
-        Assert.Equal((long)StorageFormat.WithFloors, await format.ExecuteScalarAsync(Token));
-    }
-
-    [LongFact]
     public async Task Restore_OfAStreamWhoseSinkHasLaterEpochs_LosesNoResult()
     {
         var (log, copy) = (_folder.File("app.log"), _folder.File("copy.txt"));

@@ -12,7 +12,6 @@ public sealed class VoteCountTests
     [Theory]
     [InlineData("VV", true, false)]
     [InlineData("VVN", true, false)]
-    [InlineData("VE", true, false)]
     [InlineData("V", false, false)]
     [InlineData("VD", false, false)]
     [InlineData("VFF", false, false)]
@@ -37,18 +36,23 @@ public sealed class VoteCountTests
     }
 
     [Fact]
-    public void Silo_IsSettled_OnlyIfItVotes_NeedsNoSweep_AndWouldReportAChange()
+    public void Silo_IsSettled_OnlyIfItVotes_AndNeedsNoSweep()
     {
-        Assert.Equal("V", string.Concat("VNFBED".Where(kind => IsSettled(Of(kind, 0) with { ShardsToSweep = [] }))));
+        Assert.Equal("V", string.Concat("VNFBD".Where(kind => IsSettled(Of(kind, 0) with { ShardsToSweep = [] }))));
         Assert.False(IsSettled(Of('V', 0) with { ShardsToSweep = [0] }));
         Assert.False(IsSettled(Of('V', 1) with { ShardsToSweep = [] }));
 
         static bool IsSettled(ReplicaHostStatus answer) => new VoteCount([Active], [answer]).IsSettled("silo-0");
     }
 
-    private static ReplicaHostStatus Of(char kind, int number) => new($"silo-{number}", kind == 'N' ? 2UL : 1UL, 0, null, false, [5], [5])
-    {
-        Outdated = [kind == 'D' ? 5 : 0],
-        Voting = kind switch { 'E' or 'D' => null, 'F' => [0], 'B' => [4], _ => [5] },
-    };
+    private static ReplicaHostStatus Of(char kind, int number) => new(
+        $"silo-{number}",
+        kind == 'N' ? 2UL : 1UL,
+        0,
+        null,
+        false,
+        [5],
+        [5],
+        Outdated: [kind == 'D' ? 5 : 0],
+        Voting: [kind switch { 'F' => 0, 'B' => 4, _ => 5 }]);
 }

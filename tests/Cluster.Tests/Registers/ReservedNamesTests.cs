@@ -64,21 +64,21 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
         Assert.Equal("cluster/sagas", Assert.Single(listed).Name);
     }
 
-    /// <summary>An older client sends operations that the current client rejects locally.</summary>
+    /// <summary>Calls the gateway directly, because the client library rejects such operations itself.</summary>
     [Fact]
-    public async Task ClientOfAnEarlierVersion_ChangesNothingOfThePlatform_AndItsOtherOperationsGoOn()
+    public async Task ClientWithoutTheCheck_ChangesNothingOfThePlatform_AndItsOtherOperationsGoOn()
     {
         var gateway = cluster.Client.Grains.GetGrain<IRegisterGateway>(0);
-        RegisterOp[] ops = [Write("cluster/sagas/of-an-earlier-client", 1), Write("types/of-an-earlier-client", 2)];
+        RegisterOp[] ops = [Write("cluster/sagas/unchecked", 1), Write("types/unchecked", 2)];
         var reply = await gateway.ExecuteAsync(ops);
 
-        Assert.Equal(RegisterReplyKind.NoQuorum, reply.Replies[0].Kind);
-        Assert.NotEqual(RegisterReplyKind.NoQuorum, reply.Replies[1].Kind);
+        Assert.Equal(RegisterReplyKind.Denied, reply.Replies[0].Kind);
+        Assert.NotEqual(RegisterReplyKind.Denied, reply.Replies[1].Kind);
         await Eventually.TrueAsync(
-            async () => (await Registers.Get<AnyValue>("types/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists,
+            async () => (await Registers.Get<AnyValue>("types/unchecked").ReadAsync(cancellationToken: Token)).Exists,
             "the other one is written");
         Assert.False(
-            (await Registers.GetReserved<string>("cluster/sagas/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists);
+            (await Registers.GetReserved<string>("cluster/sagas/unchecked").ReadAsync(cancellationToken: Token)).Exists);
 
         RegisterOp Write(string name, long number) => new()
         {

@@ -169,7 +169,7 @@ internal sealed class MapSettlement(
         // Exceed every revision that a silo has seen, so that all silos accept the map.
         var revision = present.Select(silo => silo.Revision).Append(map.Revision).Append(record?.Revision ?? 0).Max()
             + ConfigurationRecovery.Ahead;
-        return (map with { Revision = revision, Shards = shards }).Undisputed();
+        return map with { Revision = revision, Shards = shards, Rivals = [] };
     }
 
     private static MapVerdict NoCopy(IEnumerable<string> holders) => MapVerdict.Wait(

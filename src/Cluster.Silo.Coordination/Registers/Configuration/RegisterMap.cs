@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Migrations;
+using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Placement;
 using Cluster.Silo.Registers.Protocol;
 
@@ -11,33 +13,25 @@ namespace Cluster.Silo.Registers.Configuration;
 /// <param name="Shards">By shard.</param>
 internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfiguration> Shards)
 {
-    // Compatibility(0.1.0): Stored in Zones under keys that are not silo names, because silos of 0.1.0 preserve zones but drop unknown
-    // properties.
-    private const string IdentityKey = "$map";
-    private const string RivalsKey = "$rivals";
+    public MapIdentity Identity { get; init; }
 
     /// <summary>The zone of each silo, remembered while the silo is absent.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// The silos in the order of the <see cref="CopysetRing"/> that the shards are on, or are moving to. Null while shards are placed by
-    /// rank. A master of 0.3.0 or earlier drops it when it writes the map, so all silos then find homes as that release does.
+    /// The silos in the order of the <see cref="CopysetRing"/> that the shards are on, or are moving to. Null in a restored map,
+    /// and in some that earlier releases stored, until the master has planned one.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? Ring { get; init; }
 
-    /// <summary>Null if only silos of 0.1.0 have written the map.</summary>
-    [JsonIgnore]
-    public MapIdentity? Identity => Zones.TryGetValue(IdentityKey, out var text) ? MapIdentity.Parse(text) : null;
-
     /// <summary>
     /// Silos that joined with registers of another map. Nothing is served until the dispute is resolved. Empty if there is no dispute.
     /// </summary>
-    [JsonIgnore]
-    public IReadOnlyList<string> Rivals => Zones.TryGetValue(RivalsKey, out var names) ? names.Split(',') : [];
+    public IReadOnlyList<string> Rivals { get; init; } = [];
 
     [JsonIgnore]
-    public bool IsDisputed => Zones.ContainsKey(RivalsKey);
+    public bool IsDisputed => Rivals.Count > 0;
 
     /// <summary>The silos that the shards need now. An active configuration still lists its sources, but no longer needs them.</summary>
     [JsonIgnore]
@@ -66,24 +60,17 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
                     ReplicaConfiguration.First(shard) with { Epoch = epoch, Origin = RegisterShards.IsInMemory(number) ? epoch : 0 }),
             ])
         {
-            Zones = Set(zones, IdentityKey, new MapIdentity(epoch, Guid.NewGuid()).ToString()),
+            Identity = new MapIdentity(epoch, Guid.NewGuid()),
+            Zones = zones,
         };
     }
 
     public static RegisterMap Parse(string json)
     {
-        var map = JsonSerializer.Deserialize<RegisterMap>(json)
+        var map = JsonSerializer.Deserialize<RegisterMap>(RegisterMapMigration.Apply(json))
             ?? throw new JsonException("The record of register configurations is empty.");
-        return map.Shards.Count switch
-        {
-            RegisterShards.Count => map,
-
-            // The record predates in-memory shards. Add them as never activated.
-            RegisterShards.Durable =>
-                map with { Shards = [.. map.Shards, .. map.Shards.Select(durable => ReplicaConfiguration.First(durable.Members))] },
-            _ => throw new JsonException(
-                $"The record of register configurations has {map.Shards.Count} shards and should have {RegisterShards.Count}."),
-        };
+        return map.Shards.Count == RegisterShards.Count ? map : throw new JsonException(
+            $"The record of register configurations has {map.Shards.Count} shards and should have {RegisterShards.Count}.");
     }
 
     public override string ToString() => JsonSerializer.Serialize(this);
@@ -91,15 +78,17 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     /// <summary>The next revision of the map.</summary>
     public RegisterMap With(
         IReadOnlyDictionary<int, ReplicaConfiguration> changes, IReadOnlyDictionary<string, string> zones, string[]? ring = null) =>
-        new(Revision + 1, [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))])
+        this with
         {
+            Revision = Revision + 1,
+            Shards = [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))],
             Zones = zones,
             Ring = ring,
         };
 
     /// <summary>
-    /// The member that runs a shard's operations; null if none is present. Ranks decide where the ring does not, so the other members
-    /// share the work of an absent home.
+    /// The member that runs a shard's operations; null if none is present. Where the ring names none, rendezvous hashing decides
+    /// (Thaler and Ravishankar 1998), so the other members share the work of an absent home.
     /// </summary>
     public string? HomeOf(int shard, IReadOnlySet<string> present)
     {
@@ -107,8 +96,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
         if (Ring?[CopysetRing.HomeIndex(shard, Ring.Length)] is { } home && members.Contains(home))
             return home;
 
-        var ranked = ReplicaPlacement.Choose($"register shard {shard}", members.Select(name => new ReplicaCandidate(name)), 1);
-        return ranked is [var first] ? first.Name : null;
+        return members.MaxBy(name => Fingerprint.Combine(Fingerprint.Of($"register shard {shard}"), Fingerprint.Of(name)));
     }
 
     /// <summary>Each member's distance after the given silo, in ring order or else in name order.</summary>
@@ -128,30 +116,19 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     {
         if (isVacant)
             return true;
-        if (kept is not null)
-            return kept == Identity;
-        return Identity is not { } identity || identity.CanHave(epochs);
+        return kept is null ? Identity.CanHave(epochs) : kept == Identity;
     }
-
-    /// <summary>Compatibility(0.1.0): Adds an identity to a map created by 0.1.0.</summary>
-    public RegisterMap Identify() =>
-        this with { Revision = Revision + 1, Zones = Set(Zones, IdentityKey, new MapIdentity(1, Guid.NewGuid()).ToString()) };
 
     /// <summary>
     /// Suspends service until the dispute is resolved. Replicas reject their previous epochs, and no configuration is activated.
     /// </summary>
-    public RegisterMap Dispute(IEnumerable<string> rivals) =>
-        new(Revision + 1, [.. Shards.Select(configuration => configuration.Next(configuration.Members))])
-        {
-            Zones = Set(Zones, RivalsKey, string.Join(',', rivals)),
-        };
+    public RegisterMap Dispute(IReadOnlyList<string> rivals) => this with
+    {
+        Revision = Revision + 1,
+        Shards = [.. Shards.Select(configuration => configuration.Next(configuration.Members))],
+        Rivals = rivals,
+    };
 
     /// <summary>Ends the dispute in favor of this map, after the rivals have discarded their registers.</summary>
-    public RegisterMap Settle() => Undisputed() with { Revision = Revision + 1 };
-
-    public RegisterMap Undisputed() =>
-        this with { Zones = Zones.Where(zone => zone.Key != RivalsKey).ToDictionary(StringComparer.Ordinal) };
-
-    private static Dictionary<string, string> Set(IReadOnlyDictionary<string, string> zones, string key, string value) =>
-        new(zones, StringComparer.Ordinal) { [key] = value };
+    public RegisterMap Settle() => this with { Revision = Revision + 1, Rivals = [] };
 }

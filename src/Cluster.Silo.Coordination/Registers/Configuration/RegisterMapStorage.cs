@@ -1,4 +1,3 @@
-using Cluster.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
@@ -30,16 +29,7 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
 
     /// <summary>Replaces the stored map and returns the new ETag.</summary>
     /// <exception cref="InconsistentStateException">The map has changed since it was read.</exception>
-    public async Task<string?> WriteAsync(RegisterMap map, string? eTag)
-    {
-        // Compatibility(0.2.0): Lock out earlier releases, which do not support floors and would reuse versions.
-        if (HasFloors(map) && services.GetServices<GrainDatabase>().FirstOrDefault(database => database.Name == "Default") is { } grains)
-            await grains.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
-        return await Row.WriteAsync(map.ToString(), eTag);
-    }
-
-    private static bool HasFloors(RegisterMap map) =>
-        map.Shards.Any(shard => shard.SweepBefore is not null) || map.Shards.Take(RegisterShards.Durable).Any(shard => shard.Origin > 0);
+    public Task<string?> WriteAsync(RegisterMap map, string? eTag) => Row.WriteAsync(map.ToString(), eTag);
 
     private sealed record Parsed(string Json, RegisterMap Map);
 }

@@ -19,7 +19,6 @@ internal sealed partial class RegisterMaster(
     SiloWatch silos,
     IClusterMembershipService membership,
     RegisterMapStorage storage,
-    ReplicaStorage replicas,
     RegisterConfigurations configurations,
     IOptions<ClusterRegistersOptions> options,
     BackgroundClock clock,
@@ -46,6 +45,17 @@ internal sealed partial class RegisterMaster(
 
     /// <summary>Whether this silo wants its replicas taken over.</summary>
     public bool IsLeaving { get; set; }
+
+    /// <summary>The names in <see cref="ClusterRegistersOptions.GivenUp"/>.</summary>
+    public static string[] GivenUp(ClusterRegistersOptions options) =>
+        options.GivenUp?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>Asks the master to check the configurations now.</summary>
+    public Task WakeFirstAsync()
+    {
+        Wake();
+        return hosts.Names is [var first, ..] ? NotifyAsync(first, host => host.WakeAsync()) : Task.CompletedTask;
+    }
 
     /// <summary>Triggers a check of the map, and makes this silo poll faster for a while.</summary>
     public void Wake()
@@ -92,7 +102,7 @@ internal sealed partial class RegisterMaster(
             var names = hosts.Names;
             if (!names.Contains(hosts.Local))
                 return true;
-            if (names[0] != hosts.Local && !await MustActAsMasterAsync(names[0]))
+            if (names[0] != hosts.Local)
             {
                 configurations.Refresh();
                 return false;
@@ -129,16 +139,13 @@ internal sealed partial class RegisterMaster(
 
         _waiting = null;
         configurations.Take(map!);
-        if (map!.Identity is null)
-            eTag = await StoreAsync(map = map.Identify(), eTag);
-
-        var planner = new RegisterPlanner(options.Value.Replicas, present, FindLongAbsentSilos(map, names), map.Zones, map);
+        var planner = new RegisterPlanner(options.Value.Replicas, present, FindLongAbsentSilos(map!, names), map!.Zones, map);
         var changes = Changes(map, planner);
         _sweeps.Amend(changes, map, planner, names.Count);
         if (changes.Count > 0 || planner.ChangesRing)
         {
             map = map.With(changes, planner.Zones, planner.Ring);
-            eTag = await StoreAsync(map, eTag);
+            await StoreAsync(map, eTag);
             Report(changes.Values.Where(configuration => configuration.SweepBefore is null));
         }
 
@@ -148,7 +155,7 @@ internal sealed partial class RegisterMaster(
 
     private async Task<MapVerdict> SettleAsync(RegisterMap? map, IReadOnlyList<ReplicaHostStatus> present)
     {
-        var newest = present.Where(silo => silo.Revision > 0).GroupBy(silo => silo.Map)
+        var newest = present.Where(silo => silo.Revision > 0).GroupBy(silo => silo.Identity)
             .Select(known => known.MaxBy(silo => silo.Revision)!.Name).ToList();
         var kept = (await Task.WhenAll(newest.Select(name => AskAsync(name, host => host.ReadKeptMapAsync())))).OfType<string>()
             .Select(RegisterMap.Parse).ToList();
@@ -288,14 +295,13 @@ internal sealed partial class RegisterMaster(
         await Task.WhenAll(behind.Select(silo => NotifyAsync(silo.Key, host => host.JoinAsync([.. silo]))));
     }
 
-    private async Task<string?> StoreAsync(RegisterMap map, string? eTag)
+    private async Task StoreAsync(RegisterMap map, string? eTag)
     {
-        var stored = await storage.WriteAsync(map, eTag);
+        await storage.WriteAsync(map, eTag);
         configurations.Take(map);
         var record = map.ToString();
         await Task.WhenAll(
             hosts.Names.Where(name => name != hosts.Local).Select(name => NotifyAsync(name, host => host.AnnounceAsync(record))));
-        return stored;
     }
 
     private async Task<List<ReplicaHostStatus>> DescribeAsync(IList<string> names) =>

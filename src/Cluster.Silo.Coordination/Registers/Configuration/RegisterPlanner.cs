@@ -21,10 +21,10 @@ internal sealed record RegisterPlanner(
     RegisterMap? Map = null)
 {
     private readonly Dictionary<string, ReplicaHostStatus> _present = Present.ToDictionary(host => host.Name, StringComparer.Ordinal);
-    private readonly CopysetRing? _ring = PlanRing(Present, LongAbsent, KnownZones, Map);
+    private readonly CopysetRing _ring = PlanRing(Present, LongAbsent, KnownZones, Map);
 
     /// <summary>The <see cref="RegisterMap.Ring"/> that the map should have. It stays as it is when all silos leave.</summary>
-    public string[]? Ring => Present.All(host => host.IsLeaving) ? Map?.Ring : _ring?.Names;
+    public string[]? Ring => Present.All(host => host.IsLeaving) ? Map?.Ring : _ring.Names;
 
     public bool ChangesRing => !Ring.AsSpan().SequenceEqual(Map?.Ring);
 
@@ -49,18 +49,12 @@ internal sealed record RegisterPlanner(
     /// <summary>The members that a shard should have; null when it should stay as it is.</summary>
     public IReadOnlyList<ReplicaMember>? Plan(int shard, IReadOnlyList<ReplicaMember> members)
     {
-        var staying = Present.Where(host => !host.IsLeaving).ToList();
-        if (staying.Count == 0)
+        if (Present.All(host => host.IsLeaving))
             return null;
 
-        var absent = members.Where(member => !_present.ContainsKey(member.Name)).ToList();
-        var waitedFor = absent.Where(member => !LongAbsent.Contains(member.Name));
-        var candidates = staying.Select(host => new ReplicaCandidate(host.Name, host.Zone))
-            .Concat(waitedFor.Select(member => new ReplicaCandidate(member.Name, KnownZones.GetValueOrDefault(member.Name))));
-
         // An absent silo keeps its place on the ring, but gets no further shards.
-        var chosen = _ring?.Choose(shard, Replicas, name => _present.ContainsKey(name) || absent.Exists(member => member.Name == name))
-            ?? ReplicaPlacement.Choose($"register shard {shard}", candidates, Replicas).Select(candidate => candidate.Name).ToList();
+        var absent = members.Where(member => !_present.ContainsKey(member.Name)).ToList();
+        var chosen = _ring.Choose(shard, Replicas, name => _present.ContainsKey(name) || absent.Exists(member => member.Name == name));
 
         // Fill any remaining slots with absent members. They may return, and do no harm meanwhile, since no other silo could take their
         // place in a quorum.
@@ -101,19 +95,12 @@ internal sealed record RegisterPlanner(
     public bool HasCaughtUp(ReplicaMember member, int shard, long epoch) =>
         IsPresent(member, shard) && _present[member.Name].Complete[shard] == epoch;
 
-    /// <summary>
-    /// Compatibility(0.3.0): Null while a silo of 0.3.0 or earlier may take part. It finds homes by rank, and as the master it would move
-    /// all shards back.
-    /// </summary>
-    private static CopysetRing? PlanRing(
+    private static CopysetRing PlanRing(
         IReadOnlyList<ReplicaHostStatus> present, IReadOnlySet<string> goneForLong, IReadOnlyDictionary<string, string> zones,
         RegisterMap? map)
     {
         var waitedFor = (map?.Shards ?? []).SelectMany(configuration => configuration.Members).Select(member => member.Name)
-            .Except(present.Select(host => host.Name).Concat(goneForLong)).ToList();
-        if (present.Any(host => host.Voting is null) || (map?.Ring is null && waitedFor.Count > 0))
-            return null;
-
+            .Except(present.Select(host => host.Name).Concat(goneForLong));
         return new CopysetRing(present.Where(host => !host.IsLeaving).Select(host => new ReplicaCandidate(host.Name, host.Zone))
             .Concat(waitedFor.Select(name => new ReplicaCandidate(name, zones.GetValueOrDefault(name)))));
     }
@@ -122,7 +109,7 @@ internal sealed record RegisterPlanner(
         HasCaughtUp(member, shard, epoch) && !IsOutdated(member, shard, epoch);
 
     private bool IsOutdated(ReplicaMember member, int shard, long epoch) =>
-        IsPresent(member, shard) && _present[member.Name].Outdated?[shard] >= epoch;
+        IsPresent(member, shard) && _present[member.Name].Outdated[shard] >= epoch;
 
     private bool IsPresent(ReplicaMember member, int shard) =>
         _present.TryGetValue(member.Name, out var host) && host.IncarnationOf(shard) == member.Incarnation;

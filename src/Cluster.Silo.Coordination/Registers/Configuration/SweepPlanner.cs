@@ -34,8 +34,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
                 Continue(changes, shard, configuration, planner);
         }
 
-        // Compatibility(0.2.0): Earlier releases do not support floors, as a replica or as the master. A silo with a full disk cannot take
-        // part either.
+        // A silo with a full disk cannot take part.
         var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.ShardsToSweep is not null && !silo.IsLeaving);
         if (isCalm && areAllAble && !HasFailedRecently)
             Begin(changes, map, planner);

@@ -12,13 +12,13 @@ namespace Cluster.Silo.Registers.Messages;
 /// <param name="IsLeaving">Whether it wants its replicas taken over.</param>
 /// <param name="Epochs">For each shard the epoch that its replica knows; 0 for none.</param>
 /// <param name="Complete">For each shard the epoch that its replica has caught up with.</param>
-/// <param name="IsVacant">Whether it definitely holds no register of any kind. Always false from silos of 0.1.0.</param>
-/// <param name="Map">The identity of the map that it has kept; null when that has none, or there is none.</param>
+/// <param name="Outdated">For each shard the last epoch in which its replica may not vote.</param>
+/// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0.</param>
+/// <param name="IsVacant">Whether it definitely holds no register of any kind.</param>
+/// <param name="Identity">The identity of the map that it has kept; null when there is none.</param>
 /// <param name="Revision">The revision of that map; 0 when there is none.</param>
 /// <param name="Neighbours">Other silos that have written logs next to its own. Reported only while it has no map.</param>
-/// <param name="Outdated">For each shard the last epoch in which its replica may not vote; null from earlier releases.</param>
-/// <param name="ShardsToSweep">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
-/// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0; null from 0.3.0 and earlier.</param>
+/// <param name="ShardsToSweep">The shards whose replicas are worth a sweep; null while its disk is full.</param>
 /// <param name="IsDiskFull">Whether its log has no room.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
 internal sealed record ReplicaHostStatus(
@@ -29,17 +29,15 @@ internal sealed record ReplicaHostStatus(
     [property: Id(4)] bool IsLeaving,
     [property: Id(5)] long[] Epochs,
     [property: Id(6)] long[] Complete,
-    [property: Id(7)] bool IsVacant = false,
-    [property: Id(8)] string? Map = null,
-    [property: Id(9)] long Revision = 0,
-    [property: Id(10)] string[]? Neighbours = null,
-    [property: Id(11)] long[]? Outdated = null,
-    [property: Id(20)] int[]? ShardsToSweep = null,
-    [property: Id(21)] long[]? Voting = null,
-    [property: Id(22)] bool IsDiskFull = false)
+    [property: Id(7)] long[] Outdated,
+    [property: Id(8)] long[] Voting,
+    [property: Id(9)] bool IsVacant = false,
+    [property: Id(10)] MapIdentity? Identity = null,
+    [property: Id(11)] long Revision = 0,
+    [property: Id(12)] string[]? Neighbours = null,
+    [property: Id(13)] int[]? ShardsToSweep = null,
+    [property: Id(14)] bool IsDiskFull = false)
 {
-    public MapIdentity? Identity => Map is null ? null : MapIdentity.Parse(Map);
-
     /// <summary>The identity of the storage that holds its replica of a shard.</summary>
     public ulong IncarnationOf(int shard) => RegisterShards.IsInMemory(shard) ? Memory : Incarnation;
 
@@ -48,6 +46,6 @@ internal sealed record ReplicaHostStatus(
 
     /// <summary>Whether its replica of a shard counts toward a quorum of the configuration.</summary>
     public bool Votes(int shard, ReplicaConfiguration configuration) => configuration.Members.Contains(Member(shard))
-        && (Voting ?? Complete)[shard] == configuration.Epoch
-        && (Outdated?[shard] ?? 0) < configuration.Epoch;
+        && Voting[shard] == configuration.Epoch
+        && Outdated[shard] < configuration.Epoch;
 }

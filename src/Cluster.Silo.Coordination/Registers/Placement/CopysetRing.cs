@@ -36,8 +36,9 @@ internal sealed class CopysetRing
     public List<string> Choose(int shard, int count, Func<string, bool>? isEligible = null)
     {
         var home = HomeIndex(shard, _silos.Length);
-        return ReplicaPlacement.AcrossZones(
-            _silos.Skip(home).Concat(_silos.Take(home)).Where(silo => isEligible?.Invoke(silo.Name) ?? true), count)
-            .ConvertAll(silo => silo.Name);
+        var eligible = _silos.Skip(home).Concat(_silos.Take(home)).Where(silo => isEligible?.Invoke(silo.Name) ?? true);
+        var zones = new HashSet<string>(StringComparer.Ordinal);
+        var spread = eligible.Where(silo => silo.Zone is null || zones.Add(silo.Zone)).Take(count).ToList();
+        return [.. spread.Union(eligible).Take(count).Select(silo => silo.Name)];
     }
 }

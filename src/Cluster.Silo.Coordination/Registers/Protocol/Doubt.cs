@@ -4,7 +4,7 @@ namespace Cluster.Silo.Registers.Protocol;
 [Alias("Cluster.Silo.Registers.Protocol.Recall")]
 internal enum Evidence
 {
-    /// <summary>Unknown: the replica has not checked yet, or its release does not report this.</summary>
+    /// <summary>The replica has not checked yet.</summary>
     Unknown,
 
     /// <summary>The replica has run without a break since it caught up.</summary>

@@ -10,12 +10,6 @@ internal sealed partial class RegisterReplica
 
     private Evidence Evidence => Doubt?.Evidence ?? Evidence.Whole;
 
-    /// <summary>
-    /// Compatibility(0.2.0): Joiners of earlier releases know only <see cref="FetchAnswer.Page"/>, and so count no replica that is in
-    /// doubt.
-    /// </summary>
-    private FetchAnswer PageAnswer => Doubt is null ? FetchAnswer.Page : FetchAnswer.DoubtedPage;
-
     private ReplicaEpochs Epochs => Doubt is { } doubt
         ? new ReplicaEpochs(Epoch, Complete: 0, CompleteEpoch, doubt.Evidence == Evidence.Unknown ? 0 : doubt.Through)
         : new ReplicaEpochs(Epoch, CompleteEpoch);

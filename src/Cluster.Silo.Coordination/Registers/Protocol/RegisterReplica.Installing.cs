@@ -15,30 +15,13 @@ internal sealed partial class RegisterReplica
     private FetchResponse Page(FetchRequest request)
     {
         SweepIfActivated(request.SourceEpoch);
-        if (request.Leaf is null)
-        {
-            // The requester's release does not support floors. As a voter it would resurrect removed registers and versions.
-            if (Floor.Version != Carstamp.Zero)
-                return new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false);
-
-            // Compatibility(0.2.0): Earlier releases page by register name.
-            KeyValuePair<string, RegisterState>[] registers =
-            [
-                .. _table.Names
-                    .Where(register => request.After is null || string.CompareOrdinal(register, request.After) > 0)
-                    .Order(StringComparer.Ordinal)
-                    .Take(request.Limit)
-                    .Select(register => KeyValuePair.Create(register, Peek(register))),
-            ];
-            return new FetchResponse(PageAnswer, Epoch, registers, IsLast: registers.Length < request.Limit, Evidence);
-        }
 
         // The requester must receive all weaker values below the origin, so stop creating them.
         Weak.Raise(request.WeakOrigin ?? 0);
         if (request.WithCollections && Weak.Bytes > 0)
             LogWeakChanges();
         var (page, next) = TransferPages.Write(_table, request);
-        return new FetchResponse(PageAnswer, Epoch, [], IsLast: next == MerkleTree.Leaves, Evidence, page, next, Floor);
+        return new FetchResponse(FetchAnswer.Page, Evidence, IsLast: next == MerkleTree.Leaves, page, next, Floor);
     }
 
     /// <summary>

@@ -27,14 +27,14 @@ internal sealed partial class RegisterReplica
     public ReplicaResult<FetchResponse> Fetch(FetchRequest request)
     {
         // A silo that restarted with another disk is not the requested member. Its data may belong to another map.
-        if (request.Incarnation != 0 && request.Incarnation != Incarnation)
-            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Evidence.Lost), 0);
+        if (request.Incarnation != Incarnation)
+            return Respond(new FetchResponse(FetchAnswer.Incomplete, Evidence.Lost), 0);
         if (request.Epoch < Epoch)
-            return Respond(new FetchResponse(FetchAnswer.StaleEpoch, Epoch, [], IsLast: false), 0);
+            return Respond(new FetchResponse(FetchAnswer.StaleEpoch), 0);
 
         Seal(request.Epoch);
         if (CompleteEpoch < request.SourceEpoch || Evidence == Evidence.Unknown)
-            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Evidence), 0);
+            return Respond(new FetchResponse(FetchAnswer.Incomplete, Evidence), 0);
 
         var page = Page(request);
         return Respond(page, EntryCount);

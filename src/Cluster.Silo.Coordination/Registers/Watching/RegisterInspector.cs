@@ -26,16 +26,14 @@ internal sealed class RegisterInspector(
         // A lagging replica lists deleted registers. They must not crowd out existing ones.
         for (var asked = limit; ; asked = (int)Math.Min(2L * asked, int.MaxValue))
         {
-            var listed = await NamesAsync(prefix, asked);
-            if (listed.Length == 0)
+            var keys = await NamesAsync(prefix, asked);
+            if (keys.Length == 0)
                 return [];
 
-            // Compatibility(0.1.0): Earlier releases also list some reserved names.
-            var keys = Array.FindAll(listed, key => !ReservedNames.Has(RegisterKeys.NameOf(key)));
             var (found, _, deleting) = Compare(keys, await AskEveryShardAsync(host => host.LookAsync(keys)));
             var deleted = await FindDeletedAsync(deleting);
             var existing = found.Where(status => status.Exists && !deleted.Contains(status)).Take(limit).ToArray();
-            if (existing.Length == limit || listed.Length < asked)
+            if (existing.Length == limit || keys.Length < asked)
                 return existing;
         }
     }

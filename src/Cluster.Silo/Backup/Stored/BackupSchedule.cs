@@ -94,7 +94,7 @@ internal sealed partial class BackupSchedule(
     private async Task RunOnceAsync(bool mayTake, CancellationToken stopping)
     {
         // The suffix changes with a restore. So an empty replacement cluster never deletes the backups that it is meant to restore.
-        var suffix = $"-{(registers.Latest!.Identity?.Number ?? Guid.Empty).ToString("N")[..8]}.backup";
+        var suffix = $"-{registers.Latest!.Identity.Number.ToString("N")[..8]}.backup";
         var (store, folder) = stores.Resolve($"{_options.Path!.TrimEnd('/')}/");
         var listed = await store.ListFolderAsync(folder, stopping);
         var now = time.GetUtcNow();

@@ -91,7 +91,7 @@ internal static class RegisterTelemetry
     {
         RegisterReplyKind.Done => "done",
         RegisterReplyKind.Mismatch => "mismatch",
-        RegisterReplyKind.NoQuorum => "no quorum",
+        RegisterReplyKind.NoQuorum or RegisterReplyKind.Denied or RegisterReplyKind.OverQuota => "no quorum",
         RegisterReplyKind.TooStale => "too stale",
         RegisterReplyKind.ClockAhead => "clock ahead",
         _ => "unknown",

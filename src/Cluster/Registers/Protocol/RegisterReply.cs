@@ -10,11 +10,7 @@ namespace Cluster.Registers.Protocol;
 /// <param name="Entries">The contents of a set, a map or a multi-value register.</param>
 /// <param name="Seen">The version for a session to record, if a promise has raised it above the value's version.</param>
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
-/// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
-/// <param name="IsDenied">
-/// Whether access rules forbid the change. Compatibility(0.2.0): The kind is then NoQuorum, which earlier clients understand.
-/// </param>
-/// <param name="IsOverQuota">Whether the quota forbids the change. The kind is then NoQuorum, too.</param>
+/// <param name="Reason">Why the operation failed, with the remedy, where the silo knows.</param>
 /// <param name="ExpiresAt">When the value expires, in Unix milliseconds.</param>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]
 internal sealed record RegisterReply(
@@ -28,9 +24,7 @@ internal sealed record RegisterReply(
     [property: Id(7)] RegisterVersion? Seen = null,
     [property: Id(8)] long? VersionsBehind = null,
     [property: Id(9)] string? Reason = null,
-    [property: Id(10)] bool IsDenied = false,
-    [property: Id(20)] bool IsOverQuota = false,
-    [property: Id(21)] long? ExpiresAt = null)
+    [property: Id(10)] long? ExpiresAt = null)
 {
     public static RegisterReply Pending { get; } = new(RegisterReplyKind.Pending);
 
@@ -48,4 +42,11 @@ internal sealed record RegisterReply(
     public static RegisterReply NotAdmitted { get; } = new(RegisterReplyKind.NoQuorum);
 
     public DateTimeOffset? Expiry => ExpiresAt is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at) : null;
+
+    public bool IsDenied
+    {
+        init => Kind = RegisterReplyKind.Denied;
+    }
+
+    public static RegisterReply Denied(string reason) => new(RegisterReplyKind.Denied, Reason: reason);
 }

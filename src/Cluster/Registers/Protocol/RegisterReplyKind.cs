@@ -29,4 +29,10 @@ internal enum RegisterReplyKind : byte
 
     /// <summary>The session has seen a timestamp so far in the future that a clock must be wrong.</summary>
     ClockAhead,
+
+    /// <summary>The caller may not make the change. The operation had no effect.</summary>
+    Denied,
+
+    /// <summary>The quota forbids the change. The operation had no effect.</summary>
+    OverQuota,
 }

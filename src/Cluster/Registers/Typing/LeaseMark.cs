@@ -4,8 +4,8 @@ using Cluster.Shapes;
 namespace Cluster.Registers.Typing;
 
 /// <summary>
-/// The lease ID within a stored value. It is encoded as an extra <see cref="TypeShape"/> after the value's own shapes, which readers of all
-/// versions skip.
+/// The lease ID within a stored value. It is encoded as an extra <see cref="TypeShape"/> after the value's own shapes, which readers of the
+/// value skip.
 /// </summary>
 internal static class LeaseMark
 {

@@ -14,9 +14,9 @@ namespace Cluster.Registers.Typing;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Orleans stops reading at the end of the value, so programs that predate shapes can still read it. Compatibility(0.1.0): A value without
-/// a shape is read as those programs read it. The last 12 bytes hold the length of the value, the length of the shapes, and a marker. To be
-/// mistaken for this format, a value without a shape would have to end with both the marker and its own length.</para>
+/// Values that 0.1.0 stored have no shape, and are read unchecked. The last 12 bytes hold the length of the value, the length of the
+/// shapes, and a marker. To be mistaken for this format, a value without a shape would have to end with both the marker and its own
+/// length.</para>
 /// <para>
 /// Orleans writes a type by name when a member is declared as a base class or an interface. The shapes of those types follow the first
 /// shape, in the order in which their names appear. Member names, and then defaults, follow all shapes.
@@ -247,7 +247,7 @@ internal static class TypedValue
 
     private static ShapeChange Compare(TypeShape stored, TypeShape own, StoredForm form)
     {
-        // Compatibility(0.3.0): Versions up to 0.3 stored no names and left out some members, so their values cannot be judged strictly.
+        // Shapes that 0.3.0 and earlier stored have no names and omit some members, so their values cannot be judged strictly.
         var change = new ShapeChange(stored, own, stored.Parts.Any(part => part.HasParameters is not null) ? form : StoredForm.Shared);
         return change.Difference is null ? change : throw new InvalidCastException($"{change.Difference}.");
     }

@@ -161,8 +161,8 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     }
 
     private QuorumUnreachableException NotListed() => new(
-        $"The registers under '{prefix}' cannot be listed: no majority of their replicas answered. Start the silos that are down, and "
-        + $"update those of version 0.2.0 or earlier, which cannot serve a watch of a prefix. {_unavailableReason}".TrimEnd(),
+        $"The registers under '{prefix}' cannot be listed: no majority of their replicas answered. "
+        + $"Start the silos that are down. {_unavailableReason}".TrimEnd(),
         mayHaveTakenEffect: false);
 
     private int NextGatewayKey() => _lastGatewayKey = (_lastGatewayKey + 1) % GatewayKeyCount;

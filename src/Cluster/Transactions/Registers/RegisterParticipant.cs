@@ -206,9 +206,9 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
                 _work.Receive(request, AnswerOf(reply), reply.Version);
 
             // Unlike a conflict, these failures would recur on every retry.
-            if (replies.FirstOrDefault(reply => reply.IsDenied) is { } denied)
+            if (replies.FirstOrDefault(reply => reply.Kind == RegisterReplyKind.Denied) is { } denied)
                 Refusal = new AccessDeniedException(denied.Reason!);
-            else if (replies.FirstOrDefault(reply => reply.IsOverQuota) is { } full)
+            else if (replies.FirstOrDefault(reply => reply.Kind == RegisterReplyKind.OverQuota) is { } full)
                 Refusal = new RegisterQuotaException($"The transaction wrote nothing. {full.Reason}");
         }
 
@@ -233,7 +233,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     {
         RegisterReplyKind.Done => RegisterAnswer.Done,
         RegisterReplyKind.Mismatch => RegisterAnswer.Mismatch,
-        RegisterReplyKind.NoQuorum => RegisterAnswer.Failed,
+        RegisterReplyKind.NoQuorum or RegisterReplyKind.Denied or RegisterReplyKind.OverQuota => RegisterAnswer.Failed,
         _ => RegisterAnswer.Unknown,
     };
 }

@@ -1,6 +1,7 @@
 using Cluster.Messaging;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Messages;
@@ -24,16 +25,16 @@ internal sealed class ScaleWorld
     private readonly Key[] _keys;
 
     /// <param name="silos">The size of the cluster.</param>
-    /// <param name="byRank">Whether to place shards as 0.3.0 does.</param>
+    /// <param name="byRank">A planted fault: each shard ranks the silos by a hash, and has no copyset.</param>
     public ScaleWorld(int silos, bool byRank)
     {
         var present = Enumerable.Range(1, silos)
-            .Select(number => new ReplicaHostStatus($"silo-{number}", 1, 1, null, false, [], [], Voting: byRank ? null : [])).ToList();
+            .Select(number => new ReplicaHostStatus($"silo-{number}", 1, 1, null, false, [], [], [], [])).ToList();
         var planner = new RegisterPlanner(3, present, new HashSet<string>(), new Dictionary<string, string>());
         var shards = Enumerable.Range(0, RegisterShards.Durable).ToList();
-        var map = new RegisterMap(1, shards.ConvertAll(shard => ReplicaConfiguration.First(planner.Plan(shard, [])!).Activate()))
+        var map = new RegisterMap(1, shards.ConvertAll(shard => ReplicaConfiguration.First(Place(shard)).Activate()))
         {
-            Ring = planner.Ring,
+            Ring = byRank ? null : planner.Ring,
         };
         _hosts = present.ToDictionary(silo => silo.Name, silo => new Host(this, silo.Name, map));
         var homes = shards.ConvertAll(shard => _hosts[map.HomeOf(shard, _hosts.Keys.ToHashSet())!]);
@@ -46,6 +47,10 @@ internal sealed class ScaleWorld
 
         // A register's first write takes a second round trip.
         Run(_keys.Select(key => key.Home.ExecuteAsync(key, isWrite: true)));
+
+        IReadOnlyList<ReplicaMember> Place(int shard) => byRank
+            ? [.. present.OrderBy(silo => Fingerprint.Of($"{shard} {silo.Name}")).Take(3).Select(silo => silo.Member(shard))]
+            : planner.Plan(shard, [])!;
     }
 
     public Costs Measure(bool isWrite)

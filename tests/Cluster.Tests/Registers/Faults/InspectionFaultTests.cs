@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Messages;
-using Cluster.Silo.Registers.Watching;
 using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Registers;
@@ -23,20 +22,6 @@ public sealed class InspectionFaultTests
         var failure = await Assert.ThrowsAsync<QuorumUnreachableException>(() => registers.ListAsync(cancellationToken: Token));
 
         Assert.Contains("silo-1", failure.Message, StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task List_WhenAnOldSiloListsReservedNames_ContinuesAfterThem()
-    {
-        await using var cluster = new EmbeddedCluster();
-        var registers = await StartAsync(cluster, async call =>
-        {
-            await call.Invoke();
-            if (call is { MethodName: nameof(IReplicaHost.NamesAsync), Result: string[] keys })
-                call.Result = keys.Prepend(RegisterKeys.Of(ReservedNames.Locks + 1)[0]).Take((int)call.Request.GetArgument(1)!).ToArray();
-        });
-
-        Assert.Equal("kept", Assert.Single(await registers.ListAsync(limit: 1, cancellationToken: Token)).Name);
     }
 
     [LongFact]

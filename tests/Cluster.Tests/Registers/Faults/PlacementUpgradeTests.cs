@@ -1,6 +1,5 @@
 using Cluster.Registers;
 using Cluster.Silo.Registers.Configuration;
-using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Placement;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,25 +7,23 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Six silos, of which one describes itself as 0.3.0 does until the test upgrades it.</summary>
+/// <summary>Six silos whose stored map has no ring, like the maps of 0.3.0 and earlier.</summary>
 public sealed class PlacementUpgradeTests
 {
     private static readonly ReplicaCandidate[] Silos = [.. Enumerable.Range(1, 6).Select(number => new ReplicaCandidate($"silo-{number}"))];
+    private static readonly CopysetRing Ring = new(Silos);
     private static readonly Dictionary<string, string?> Settings =
         new() { ["Cluster:Registers:Timeout"] = "00:01:00", ["Cluster:Registers:HandOverTimeout"] = "00:00:00" };
-
-    private volatile bool _isUpgraded;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task ShardsPlacedByRank_AfterTheLastUpgrade_MoveToCopysets_WithAllData()
+    public async Task Shards_OfAMapWithoutARing_MoveToCopysets_WithAllData()
     {
         await using var cluster = new EmbeddedCluster();
-        var first = await cluster.StartSiloAsync(Silos[0].Name, silo => silo.AddIncomingGrainCallFilter(DescribeAsOldAsync), Settings);
-        IHost[] hosts = [first, .. await Task.WhenAll(Silos[1..].Select(silo => cluster.StartSiloAsync(silo.Name, settings: Settings)))];
+        var hosts = await Task.WhenAll(Silos.Select(silo => cluster.StartSiloAsync(silo.Name, settings: Settings)));
         var registers = (await cluster.StartClientAsync(settings: Settings)).Registers;
-        await PlacedAsync(hosts, shard => ReplicaPlacement.Choose($"register shard {shard}", Silos, 3).Select(silo => silo.Name));
+        await PlacedAsync(hosts, after: 0);
 
         var values = Enumerable.Range(1, 300).ToDictionary(number => $"moved/{number}");
         await registers.WriteManyAsync(values, cancellationToken: Token);
@@ -37,10 +34,13 @@ public sealed class PlacementUpgradeTests
             await registers.Get<int>($"weak/{pair.Key}").WriteAsync(pair.Value, ConsistencyLevel.Eventual, cancellationToken: Token);
         }));
 
-        _isUpgraded = true;
-        first.Services.GetRequiredService<RegisterMaster>().Wake();
-        var ring = new CopysetRing(Silos);
-        await PlacedAsync(hosts, shard => ring.Choose(shard, 3));
+        // Each shard moves to other silos first, and the master then moves it back.
+        var storage = hosts[0].Services.GetRequiredService<RegisterMapStorage>();
+        var (map, eTag) = await storage.ReadAsync();
+        var moves = map!.Shards.Index().ToDictionary(shard => shard.Index, shard => shard.Item.Next(map.Shards[shard.Index ^ 32].Members));
+        await storage.WriteAsync(map.With(moves, map.Zones, ring: null), eTag);
+        hosts[0].Services.GetRequiredService<RegisterMaster>().Wake();
+        await PlacedAsync(hosts, after: map.Revision + 1);
 
         foreach (var durability in Enum.GetValues<RegisterDurability>())
         {
@@ -54,16 +54,10 @@ public sealed class PlacementUpgradeTests
             $"the weaker writes of {pair.Key} have moved")));
     }
 
-    private static Task PlacedAsync(IHost[] hosts, Func<int, IEnumerable<string>> members) => Eventually.TrueAsync(
-        () => hosts.All(host => host.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
-            && map.Shards.Index().All(shard =>
-                shard.Item.IsActive && members(shard.Index).ToHashSet().SetEquals(shard.Item.Members.Select(member => member.Name)))),
+    private static Task PlacedAsync(IHost[] hosts, long after) => Eventually.TrueAsync(
+        () => hosts.All(host => host.Services.GetRequiredService<RegisterConfigurations>().Latest is { Ring: not null } map
+            && map.Revision > after
+            && map.Shards.Index().All(shard => shard.Item.IsActive
+                && Ring.Choose(shard.Index, 3).ToHashSet().SetEquals(shard.Item.Members.Select(member => member.Name)))),
         "all shards are in their places");
-
-    private async Task DescribeAsOldAsync(IIncomingGrainCallContext call)
-    {
-        await call.Invoke();
-        if (!_isUpgraded && call.Response?.Exception is null && call.Result is ReplicaHostStatus status)
-            call.Result = status with { Voting = null };
-    }
 }

@@ -40,7 +40,7 @@ public sealed class CopysetTests
         }
     }
 
-    /// <summary>Masters of different releases would otherwise undo each other's moves.</summary>
+    /// <summary>Another order would move most shards of a stored map.</summary>
     [Fact]
     public void Ring_InEveryRelease_HasTheSameOrder() =>
         Assert.Equal(["silo-1", "silo-2", "silo-6", "silo-4", "silo-9", "silo-3", "silo-7", "silo-5", "silo-8"], Found(Silos(9)).Ring!);
@@ -105,27 +105,35 @@ public sealed class CopysetTests
     }
 
     [Fact]
-    public void Plan_WhileAnOldSiloIsThereOrAway_StaysByRank()
+    public void Plan_ForAMapWithoutARing_MovesItsShardsToOne_EvenWhileASiloIsAway()
     {
         var silos = Silos(9);
-        var old = Array.ConvertAll(silos, silo => silo with { Voting = null });
-        var ranked = Found(old);
+        var scattered = Scattered(silos);
+        var partly = Settle(scattered, silos[..8]);
 
-        Assert.Null(ranked.Ring);
-        Assert.Same(ranked, Settle(ranked, [.. silos[..8], old[8]]));
-        Assert.Same(ranked, Settle(ranked, silos[..8]));
-        Assert.Equal(Layout(Found(silos)), Layout(Settle(ranked, silos)));
-        Assert.Equal(Layout(ranked), Layout(Settle(Found(silos), [.. silos[..8], old[8]])));
+        Assert.Equal(Found(silos).Ring, partly.Ring);
+        Assert.Subset(ShardsOf(scattered, silos[8]), ShardsOf(partly, silos[8]));
+        Assert.Equal(Layout(Found(silos)), Layout(Settle(partly, silos)));
     }
 
     [Fact]
-    public void Plan_AfterTheUpgradeOfThreeSilos_ChangesOnlyHomes()
+    public void Plan_ForAMapOfThreeSilosWithoutARing_ChangesOnlyHomes()
     {
-        var ranked = Found(Array.ConvertAll(Silos(3), silo => silo with { Voting = null }));
-        var upgraded = Settle(ranked, Silos(3));
+        var scattered = Scattered(Silos(3));
+        var planned = Settle(scattered, Silos(3));
 
-        Assert.Equal(ranked.Shards, upgraded.Shards);
-        Assert.Equal([21, 21, 22], Shards.CountBy(shard => Home(upgraded, shard)).Select(home => home.Value).Order());
+        Assert.Equal(scattered.Shards, planned.Shards);
+        Assert.Equal([21, 21, 22], Shards.CountBy(shard => Home(planned, shard)).Select(home => home.Value).Order());
+    }
+
+    [Fact]
+    public void Home_ThatIsAbsent_LeavesItsShardsToBothOtherMembers()
+    {
+        var map = Found(Silos(3));
+        HashSet<string> present = ["silo-2", "silo-3"];
+        var homes = Shards.Where(shard => Home(map, shard) == "silo-1").Select(shard => map.HomeOf(shard, present));
+
+        Assert.Equal(["silo-2", "silo-3"], homes.Distinct().Order());
     }
 
     [Fact]
@@ -156,7 +164,7 @@ public sealed class CopysetTests
     private static ReplicaHostStatus[] Silos(int count, int zones = 0) =>
     [
         .. Enumerable.Range(1, count).Select(number => new ReplicaHostStatus(
-            $"silo-{number}", 1, 1, zones == 0 ? null : $"zone-{number % zones}", false, NoEpochs, NoEpochs, Voting: NoEpochs)),
+            $"silo-{number}", 1, 1, zones == 0 ? null : $"zone-{number % zones}", false, NoEpochs, NoEpochs, NoEpochs, NoEpochs)),
     ];
 
     private static List<string>[] Place(int silos, int replicas, int zones)
@@ -170,6 +178,14 @@ public sealed class CopysetTests
 
     private static RegisterMap Found(ReplicaHostStatus[] silos) =>
         Settle(new RegisterMap(1, [.. Enumerable.Repeat(ReplicaConfiguration.First([]), RegisterShards.Count)]), silos);
+
+    /// <summary>A map without a ring, as 0.3.0 and earlier stored it.</summary>
+    private static RegisterMap Scattered(ReplicaHostStatus[] silos) => new(
+        1,
+        [
+            .. Enumerable.Range(0, RegisterShards.Count).Select(shard => ReplicaConfiguration.First(
+                [.. silos.OrderBy(silo => Fingerprint.Of($"{shard} {silo.Name}")).Take(3).Select(silo => silo.Member(shard))]).Activate()),
+        ]);
 
     /// <summary>Moves 16 shards at a time, as the master does.</summary>
     private static RegisterMap Settle(RegisterMap map, ReplicaHostStatus[] present, params string[] goneForLong)

@@ -45,7 +45,7 @@ public sealed class MapSettlementTests
     [Fact]
     public void WithoutARecord_RegistersOfSilosThatHaveNoCopy_AreNotReset()
     {
-        var old = Holding("silo-1", _map) with { Map = null, Revision = 0 };
+        var old = Holding("silo-1", _map) with { Identity = null, Revision = 0 };
         var verdict = Settle(null, [Empty("silo-0"), old], []);
         Assert.Equal((MapVerdict.Step.Wait, true), (verdict.Kind, verdict.Problem!.IsLasting));
     }
@@ -104,26 +104,6 @@ public sealed class MapSettlementTests
             disputed, [Empty("silo-0") with { Incarnation = 1, Memory = 2 }, Holding("silo-1", _map), Holding("silo-2", _map)], [_map]));
     }
 
-    [Fact]
-    public void MapOf010_GetsAnIdentity_ThatSilosOf010HandOn()
-    {
-        var old = new RegisterMap(
-            7,
-            [
-                .. Enumerable.Range(0, RegisterShards.Count)
-                    .Select(_ => ReplicaConfiguration.First([new ReplicaMember("silo-1", 1)]).Activate()),
-            ]);
-        Assert.Null(old.Identity);
-        var identified = old.Identify();
-        Assert.True(identified.IsFor(isVacant: false, kept: null, [1, 5]));
-        Assert.False(_map.IsFor(isVacant: false, kept: null, [1, 5]));
-
-        // Silos of 0.1.0 copy the zones, but drop fields that they do not know.
-        var planner = new RegisterPlanner(3, [Empty("silo-1")], new HashSet<string>(), RegisterMap.Parse(identified.ToString()).Zones);
-        var changed = new RegisterMap(9, old.Shards) { Zones = planner.Zones };
-        Assert.Equal(identified.Identity, RegisterMap.Parse(changed.ToString()).Identity);
-    }
-
     private static MapVerdict Settle(
         RegisterMap? record, ReplicaHostStatus[] present, RegisterMap[] kept, string[]? missing = null, string[]? givenUp = null)
     {
@@ -166,7 +146,7 @@ public sealed class MapSettlementTests
     {
         long[] epochs = [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => map?.Shards[shard].Epoch ?? 0)];
         return new ReplicaHostStatus(
-            name, (ulong)name[^1], 100 + (ulong)name[^1], null, false, epochs, epochs, false, map?.Identity?.ToString(),
-            map?.Revision ?? 0);
+            name, (ulong)name[^1], 100 + (ulong)name[^1], null, false, epochs, epochs, new long[epochs.Length], epochs, false,
+            map?.Identity, map?.Revision ?? 0);
     }
 }

@@ -40,13 +40,15 @@ public sealed class RegisterPlannerTests
     {
         ReplicaHostStatus[] all = [Silo(1, 1, "a"), Silo(2, 2, "a"), Silo(3, 3, "b"), Silo(4, 4, "c")];
         var planner = Planner(all);
+        var map = new RegisterMap(
+            1, [.. Enumerable.Range(0, RegisterShards.Durable).Select(shard => ReplicaConfiguration.First(planner.Plan(shard, [])!))]);
         for (var shard = 0; shard < RegisterShards.Durable; shard++)
         {
-            var members = planner.Plan(shard, [])!;
+            var members = map.Shards[shard].Members;
             Assert.Equal(3, members.Select(member => planner.Zones[member.Name]).Distinct().Count());
             foreach (var gone in all)
             {
-                var without = new RegisterPlanner(3, [.. all.Except([gone])], new HashSet<string>(), planner.Zones);
+                var without = new RegisterPlanner(3, [.. all.Except([gone])], new HashSet<string>(), planner.Zones, map);
                 Assert.Null(without.Plan(shard, members));
             }
         }
@@ -69,6 +71,9 @@ public sealed class RegisterPlannerTests
 
     private static RegisterPlanner Planner(params ReplicaHostStatus[] present) => new(3, present, new HashSet<string>(), NoZones);
 
-    private static ReplicaHostStatus Silo(int number, ulong memory, string? zone = null) =>
-        new($"silo-{number}", (ulong)number, memory, zone, false, new long[RegisterShards.Count], new long[RegisterShards.Count]);
+    private static ReplicaHostStatus Silo(int number, ulong memory, string? zone = null)
+    {
+        var none = new long[RegisterShards.Count];
+        return new($"silo-{number}", (ulong)number, memory, zone, false, none, none, none, none);
+    }
 }

@@ -93,8 +93,9 @@ public sealed class RegisterReplicaTests
         var replica = Serving([]);
         replica.Handle(new StoreRequest(1, "a", new Versioned(new Carstamp(1, 1, 0), default, [1])));
 
-        var page = replica.Fetch(new FetchRequest(2, 1, null, 10));
-        Assert.Equal(["a"], page.Response.Registers.Select(register => register.Key));
+        var fetched = new TransferredShard();
+        fetched.Add(replica.Fetch(new FetchRequest(2, 1, replica.Incarnation)).Response);
+        Assert.Equal(["a"], fetched.Registers.Keys);
         Assert.Equal(ReplicaAnswer.StaleEpoch, replica.Handle(new ReadRequest(1, "a")).Response.Answer);
     }
 
@@ -103,7 +104,7 @@ public sealed class RegisterReplicaTests
     {
         var replica = new RegisterReplica(1, []);
 
-        Assert.Equal(FetchAnswer.Incomplete, replica.Fetch(new FetchRequest(2, 1, null, 10)).Response.Answer);
+        Assert.Equal(FetchAnswer.Incomplete, replica.Fetch(new FetchRequest(2, 1, replica.Incarnation)).Response.Answer);
     }
 
     [Fact]

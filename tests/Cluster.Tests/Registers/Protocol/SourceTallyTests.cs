@@ -43,7 +43,7 @@ public sealed class SourceTallyTests
         foreach (var (member, letter) in members.Zip(sources).Where(source => source.Second is not ('-' or 'g')))
         {
             var evidence = Enum.GetValues<Evidence>().Single(known => known.ToString()[0] == char.ToUpperInvariant(letter));
-            var response = char.IsLower(letter) ? new(FetchAnswer.Incomplete, 2, [], false, evidence) : Page(evidence, isLast: true);
+            var response = char.IsLower(letter) ? new(FetchAnswer.Incomplete, evidence) : Page(evidence, isLast: true);
             tally.Count(member.Name, response);
         }
 
@@ -62,17 +62,5 @@ public sealed class SourceTallyTests
         Assert.False(tally.IsEnough);
     }
 
-    [Fact]
-    public void Source_OfAnEarlierRelease_CountsAsWhole_AndItsRefusalAsSilence()
-    {
-        var tally = new SourceTally([new ReplicaMember("silo-1", 1), new ReplicaMember("silo-2", 1)]);
-        tally.Count("silo-1", new FetchResponse(FetchAnswer.Page, 2, [], IsLast: true));
-        tally.Count("silo-2", new FetchResponse(FetchAnswer.Incomplete, 2, [], IsLast: false));
-
-        Assert.Equal(["silo-1"], tally.With(Evidence.Whole));
-        Assert.False(tally.IsEnough);
-    }
-
-    private static FetchResponse Page(Evidence evidence, bool isLast) =>
-        new(evidence == Evidence.Whole ? FetchAnswer.Page : FetchAnswer.DoubtedPage, 2, [], isLast, evidence);
+    private static FetchResponse Page(Evidence evidence, bool isLast) => new(FetchAnswer.Page, evidence, isLast);
 }

@@ -73,16 +73,6 @@ public sealed class SweepTests
     }
 
     [Fact]
-    public void Transfer_OfASweptShard_IsRefusedToAnEarlierRelease()
-    {
-        var sweep = Sweep(before: 0);
-
-        var page = _harness["silo-1"].Fetch(new FetchRequest(sweep.Epoch + 1, sweep.Epoch, After: null, Limit: 10)).Response;
-
-        Assert.Equal(FetchAnswer.Incomplete, page.Answer);
-    }
-
-    [Fact]
     public void Sweep_KeepsWhatLivesOrWasDeletedLately_AndTheTreeOfWhatIsLeft()
     {
         var expiring = StoredValue.Wrap([1], DateTimeOffset.UnixEpoch.AddSeconds(2));
@@ -144,7 +134,7 @@ public sealed class SweepTests
     }
 
     [Fact]
-    public void Master_BesideAnOldOrSilentSilo_SweepsNothing()
+    public void Master_BesideAFullOrSilentSilo_SweepsNothing()
     {
         var (planner, map) = (new SweepPlanner(TimeSpan.FromSeconds(30), _time), Map());
 
@@ -169,7 +159,7 @@ public sealed class SweepTests
     private static RegisterMap Map() => new(1, [ReplicaConfiguration.First(Members).Activate()]);
 
     private static ReplicaHostStatus Status(int silo, long complete) =>
-        new(Members[silo].Name, Members[silo].Incarnation, 0, null, false, [complete], [complete], ShardsToSweep: [0]);
+        new(Members[silo].Name, Members[silo].Incarnation, 0, null, false, [complete], [complete], [0], [complete], ShardsToSweep: [0]);
 
     /// <summary>The changes of a master that would activate any configuration by a quorum.</summary>
     private static Dictionary<int, ReplicaConfiguration> Amend(SweepPlanner sweeps, RegisterMap map, params ReplicaHostStatus[] present)

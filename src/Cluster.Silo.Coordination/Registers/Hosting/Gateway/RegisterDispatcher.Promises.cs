@@ -75,7 +75,7 @@ internal sealed partial class RegisterDispatcher
         }
         catch (Exception failure)
         {
-            // Retry only timeouts. A silo that has left, or that runs an earlier version, will never know the outcome.
+            // Retry only timeouts. A silo that has left will never know the outcome.
             logger.CallsLost(failure, 1, silo);
             return (silo, failure is TimeoutException, null);
         }

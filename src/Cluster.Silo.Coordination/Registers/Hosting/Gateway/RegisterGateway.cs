@@ -1,6 +1,5 @@
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
-using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Runtime;
 
@@ -10,7 +9,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <remarks>Idle workers are kept: Orleans would otherwise scan for them twice a second, for each route of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("registergateway")]
-internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHosts hosts, Links links, ILogger<RegisterGateway> logger)
+internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHosts hosts, Links links)
     : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>The prefix that Orleans gives the ID of a silo's in-process client.</summary>
@@ -40,10 +39,7 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
         static bool IsKnown(RegisterReply reply) => reply.Kind != RegisterReplyKind.NotKnown;
     }
 
-    /// <summary>
-    /// Rejects clients' changes to registers that only silos may change. Current clients check this themselves. Earlier versions receive
-    /// NoQuorum, which they understand as "no effect".
-    /// </summary>
+    /// <summary>Rejects clients' changes to registers that only silos may change. The client library also checks this itself.</summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
         if (context.Request.GetArgumentCount() != 1 || context.Request.GetArgument(0) is not RegisterOp[] ops
@@ -53,12 +49,13 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
             return;
         }
 
-        logger.NotForClients(Array.Find(ops, IsRefused)!.Name);
         context.Request.SetArgument(0, Array.FindAll(ops, op => !IsRefused(op)));
         await context.Invoke();
         var reply = (RegisterBatchReply)context.Result!;
         var others = new Queue<RegisterReply>(reply.Replies);
-        context.Result = reply with { Replies = Array.ConvertAll(ops, op => IsRefused(op) ? RegisterReply.NoQuorum : others.Dequeue()) };
+        context.Result = reply with { Replies = Array.ConvertAll(ops, op => IsRefused(op) ? Refusal(op) : others.Dequeue()) };
+
+        static RegisterReply Refusal(RegisterOp op) => RegisterReply.Denied($"Only silos may change the register '{op.Name}'.");
     }
 
     public static bool IsRefused(RegisterOp op) => !op.IsRead && ReservedNames.IsOfSilos(op.Name);

@@ -67,7 +67,7 @@ internal sealed class RegisterSpace : IDiskStatus
         var isLimited = !op.IsRead && Bytes >= Quota && !ReservedNames.Has(op.Name);
         if (!isLimited || !Grows(op))
             return null;
-        return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: ExplainQuota(), IsOverQuota: true);
+        return new RegisterReply(RegisterReplyKind.OverQuota, Reason: ExplainQuota());
     }
 
     public static string FullText(string silo) => $"The disk of silo {silo} is full. Free some space on it.";

@@ -54,11 +54,6 @@ internal static partial class RegisterLog
     [LoggerMessage(16, LogLevel.Warning, "The partition drill ended early.")]
     public static partial void DrillFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(17, LogLevel.Warning,
-        "A client of an earlier version tried to change register {Name}, which belongs to the platform. Nothing was changed; "
-        + "the client receives a no-quorum error.")]
-    public static partial void NotForClients(this ILogger logger, string name);
-
     [LoggerMessage(18, LogLevel.Warning, "The lost or disputed register map was resolved. These silos hold registers: {Silos}.")]
     public static partial void MapSettled(this ILogger logger, string silos);
 

@@ -12,12 +12,10 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
     public bool HasQuorum(int shard) =>
         configurations[shard] is { IsActive: true } active && silos.Count(silo => silo.Votes(shard, active)) >= active.Quorum;
 
-    /// <summary>
-    /// Whether all replicas of a silo vote and need no sweep. Compatibility(0.3.0): A silo of 0.3.0 or earlier would not report a change.
-    /// </summary>
+    /// <summary>Whether all replicas of a silo vote and need no sweep.</summary>
     public bool IsSettled(string name)
     {
-        if (silos.FirstOrDefault(silo => silo.Name == name) is not { Voting: not null, ShardsToSweep: { } untidy, IsLeaving: false } status)
+        if (silos.FirstOrDefault(silo => silo.Name == name) is not { ShardsToSweep: { } untidy, IsLeaving: false } status)
             return false;
         return configurations.Index()
             .Where(shard => shard.Item.Members.Any(member => member.Name == name))

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Shared;
+using Cluster.Silo.Migrations;
 using Cluster.Silo.Registers.Configuration;
 
 namespace Cluster.Silo.Registers.Hosting;
@@ -24,7 +25,9 @@ internal sealed class RegisterMapFile
             return;
         try
         {
-            _latest = RegisterMap.Parse(File.ReadAllText(file));
+            var json = File.ReadAllText(file);
+            var map = RegisterMap.Parse(json);
+            _latest = RegisterMapMigration.HasIdentity(json) ? map : null;
         }
         catch (Exception damage) when (damage is JsonException or FormatException)
         {

@@ -86,7 +86,7 @@ internal sealed class ReplicaServices(
     {
         if (CanSeal(shard, request.Epoch))
             return await storage.Replicas.FetchAsync(shard, request);
-        return new FetchResponse(FetchAnswer.Incomplete, 0, [], IsLast: false);
+        return new FetchResponse(FetchAnswer.Incomplete);
     }
 
     public async Task<ReplicaHostStatus> DescribeAsync()
@@ -101,13 +101,13 @@ internal sealed class ReplicaServices(
             master.IsLeaving,
             [.. standings.Select(standing => standing.Epoch)],
             [.. standings.Select(standing => Math.Max(standing.Complete, standing.Doubted))],
+            [.. standings.Select(standing => standing.Outdated)],
+            [.. standings.Select(VotingEpoch)],
             convergent.IsVacant,
-            storage.Map.Latest?.Identity?.ToString(),
+            storage.Map.Latest?.Identity,
             storage.Map.Latest?.Revision ?? 0,
             configurations.Latest is null ? storage.Neighbours() : null,
-            [.. standings.Select(standing => standing.Outdated)],
             IsFull ? null : space.FindShardsToSweep(),
-            [.. standings.Select(VotingEpoch)],
             storage.Replicas.IsFull);
     }
 

@@ -140,7 +140,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     {
         foreach (var (_, response) in _answers)
         {
-            if (response.Answer == ReplicaAnswer.Done == agreed)
+            var isDone = response.Answer == ReplicaAnswer.Done;
+            if (isDone == agreed)
                 yield return response;
         }
     }

@@ -38,7 +38,7 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     public bool Count(string name, FetchResponse response)
     {
         var source = _sources[name];
-        if (response.Answer is FetchAnswer.Page or FetchAnswer.DoubtedPage)
+        if (response.Answer == FetchAnswer.Page)
         {
             // A source can be restarted between two pages.
             source.Pages = response.Evidence > source.Pages ? response.Evidence : source.Pages;

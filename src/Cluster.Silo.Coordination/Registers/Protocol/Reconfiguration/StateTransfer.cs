@@ -6,7 +6,6 @@ namespace Cluster.Silo.Registers.Protocol;
 /// </summary>
 internal sealed class StateTransfer
 {
-    private const int PageLimit = 256;
     private readonly Dictionary<string, Source> _sources;
 
     public StateTransfer(ReplicaConfiguration configuration)
@@ -47,8 +46,6 @@ internal sealed class StateTransfer
     /// </summary>
     private bool ReplacesQuorum => Configuration.Members.Except(Configuration.Sources).Count() >= Configuration.Quorum;
 
-    private bool GivesToNewQuorum(FetchResponse response) => ReplacesQuorum && response.Packed is not null;
-
     /// <summary>Adds a response. Returns false for a rejection or a duplicate.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
@@ -59,12 +56,11 @@ internal sealed class StateTransfer
         var floor = response.Floor?.Version ?? default;
         var endsStrongValues = response.IsLast && !source.HasGivenStrong;
         var changesFloor = IsSweep || (floor != default && floor != OwnFloor);
-        var weakFollow = endsStrongValues && (changesFloor || GivesToNewQuorum(response));
+        var weakFollow = endsStrongValues && (changesFloor || ReplacesQuorum);
         if (!Tally.Count(name, weakFollow ? response with { IsLast = false } : response))
             return false;
 
         Merged.Add(response);
-        source.After = response.Registers is [.., var last] ? last.Key : source.After;
         source.Leaf = weakFollow ? 0 : response.Next;
         source.HasGivenStrong |= response.IsLast;
         source.Complete = response.IsLast && !weakFollow;
@@ -73,7 +69,7 @@ internal sealed class StateTransfer
 
     /// <summary>All members of a sweep must get the same registers: none from a disk that may be older, or that is swept already.</summary>
     private bool IsAcceptable(FetchResponse response) =>
-        !IsSweep || (response.Answer == FetchAnswer.Page && response.Floor?.Version.Time < Configuration.Origin);
+        !IsSweep || (response.Evidence == Evidence.Whole && response.Floor?.Version.Time < Configuration.Origin);
 
     /// <summary>
     /// After a source sends its weaker values, it bases new weaker writes on the new origin. A strong write of the old epoch would not
@@ -89,8 +85,6 @@ internal sealed class StateTransfer
     private FetchRequest RequestFor(Source source) => new(
         Configuration.Epoch,
         Configuration.SourceEpoch,
-        source.After,
-        PageLimit,
         source.Incarnation,
         source.Leaf,
         source.HasGivenStrong ? null : Digests,
@@ -100,8 +94,6 @@ internal sealed class StateTransfer
     private sealed class Source(ulong incarnation)
     {
         public ulong Incarnation => incarnation;
-
-        public string? After { get; set; }
 
         public int Leaf { get; set; }
 

@@ -35,7 +35,7 @@ internal static class TransferPages
     public static (byte[] Page, int Next) Write(RegisterTable table, FetchRequest request)
     {
         var (page, scratch) = (new ByteWriter((int)Math.Min(table.Bytes, PageBytes * 5 / 4)), new ByteWriter());
-        var leaf = table.Bytes + table.Weak.Bytes == 0 ? MerkleTree.Leaves : request.Leaf!.Value;
+        var leaf = table.Bytes + table.Weak.Bytes == 0 ? MerkleTree.Leaves : request.Leaf;
         for (; leaf < MerkleTree.Leaves && page.Length < PageBytes; leaf++)
         {
             if (request.WeakOrigin is not null)

@@ -34,10 +34,7 @@ internal sealed class TransferredShard
     {
         if (page.Floor?.Version.Time > Floor.Time)
             Floor = FloorEntry.Of(page.Floor);
-        foreach (var (register, state) in page.Registers)
-            Add(register, state);
-        if (page.Packed is { } packed)
-            TransferPages.Read(packed, this);
+        TransferPages.Read(page.Packed!, this);
     }
 
     public void AddOwn(int leaf) => _own.Add(leaf);
