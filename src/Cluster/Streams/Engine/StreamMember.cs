@@ -7,7 +7,7 @@ internal interface IStreamDocuments
 {
     Task WriteAsync(string name, byte[] content);
 
-    /// <summary>Writes a large document with little memory, in a form that versions up to 0.3 cannot read.</summary>
+    /// <summary>Writes a large document in pieces, which takes little memory.</summary>
     Task WriteInPiecesAsync(string name, byte[] content) => WriteAsync(name, content);
 
     Task<byte[]> ReadAsync(string name);

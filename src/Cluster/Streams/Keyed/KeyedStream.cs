@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
@@ -29,7 +29,7 @@ public sealed class KeyedStream<TKey, T>
     /// <summary>Deletes the state of a key that has had no event for some time. A key does not expire while it has a timer.</summary>
     /// <param name="idle">At most 100 years: in event time after <c>WithTime</c>, and otherwise by the silo's clock.</param>
     public KeyedStream<TKey, T> ExpireAfter(TimeSpan idle) => idle is { Ticks: > 0, TotalDays: <= 36_525 }
-        ? new(Parts with { Settings = idle.Ticks.ToString(CultureInfo.InvariantCulture) })
+        ? new(Parts with { Settings = KeyExpiry.Write(idle) })
         : throw new ArgumentOutOfRangeException(nameof(idle), idle, "A key expires after a positive time of at most 100 years.");
 
     /// <summary>
@@ -49,17 +49,8 @@ public sealed class KeyedStream<TKey, T>
         ArgumentNullException.ThrowIfNull(onEvent);
         Delegate[] handlers = onTimer is null ? [onEvent] : [onEvent, onTimer];
         var node = new ProcessNode<TKey, T, TState, TResult>(Parts with { Functions = [.. Parts.Functions, .. handlers] });
-
-        // Most wrong uses of timers show in the functions' code. The context checks the others when they happen.
-        var context = node.NewContext();
-        var calls = handlers.SelectMany(handler => MethodCode.Resolved(handler.Method)).Select(step => step.Operand).OfType<MethodInfo>();
-        foreach (var name in calls.Where(call => call.DeclaringType == context.GetType()).Select(call => call.Name))
-        {
-            if (name is nameof(context.SetTimer) or nameof(context.SetClockTimer))
-                context.CheckTimer(inEventTime: name == nameof(context.SetTimer));
-        }
-
-        return handlers.Any(handler => handler.Method.IsDefined(typeof(System.Runtime.CompilerServices.AsyncStateMachineAttribute)))
+        node.CheckTimers();
+        return handlers.Any(handler => handler.Method.IsDefined(typeof(AsyncStateMachineAttribute)))
             ? throw new ArgumentException("The functions of Process cannot be async. Use SelectAsync before or after it.", nameof(onEvent))
             : new(node);
     }

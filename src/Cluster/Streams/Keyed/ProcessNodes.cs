@@ -1,12 +1,21 @@
 using System.Globalization;
 using System.Linq.Expressions;
+using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Shapes;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary><see cref="KeyedStream{TKey, T}.Process"/>. The settings are the ticks after which a key expires, or null.</summary>
+/// <summary>The settings of a <see cref="ProcessNode{TKey, T, TState, TResult}"/>: the ticks after which a key expires, or null.</summary>
+internal static class KeyExpiry
+{
+    public static string Write(TimeSpan idle) => idle.Ticks.ToString(CultureInfo.InvariantCulture);
+
+    public static long? Read(string? settings) => settings is null ? null : long.Parse(settings, CultureInfo.InvariantCulture);
+}
+
+/// <summary><see cref="KeyedStream{TKey, T}.Process"/>.</summary>
 internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : OperatorNode<TResult>(parts)
     where TState : notnull
 {
@@ -20,7 +29,7 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
         HasTime ? new StoredType(StoredType.Left, typeof(T)) : null,
     ];
 
-    public long? Expiry => Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null;
+    public long? Expiry => KeyExpiry.Read(Parts.Settings);
 
     public override Node? OrderedInput => Parts.Inputs[0];
 
@@ -50,6 +59,18 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
         catch (CannotTravelException e)
         {
             throw new ArgumentException($"The {Title} cannot store the type {TypeNames.Of(e.Type)}: {e.Reason}", e);
+        }
+    }
+
+    /// <summary>Refuses wrong uses of timers that show in the handlers' own code. The context checks others as they happen.</summary>
+    public void CheckTimers()
+    {
+        var context = NewContext();
+        var calls = Parts.Functions.Skip(1).SelectMany(handler => MethodCode.Resolved(handler.Method)).Select(step => step.Operand);
+        foreach (var name in calls.OfType<MethodInfo>().Where(call => call.DeclaringType == context.GetType()).Select(call => call.Name))
+        {
+            if (name is nameof(context.SetTimer) or nameof(context.SetClockTimer))
+                context.CheckTimer(inEventTime: name == nameof(context.SetTimer));
         }
     }
 

@@ -150,7 +150,7 @@ internal static class StreamPieces
             closure?.Variables.Select(variable => variable.Value is { } value ? Convert.ToBase64String(value) : ValuesOf(variable.Closure))
                 ?? []);
 
-    /// <summary>A type as it goes into a form, which is all that versions up to 0.3 compare.</summary>
+    /// <summary>A type as it goes into a form. The plans that 0.3.0 stored say nothing else about their types.</summary>
     private static string ShapeOf(Type type, params Type[] within) => type switch
     {
         { IsEnum: true } => type.GetEnumUnderlyingType().Name,
