@@ -72,7 +72,17 @@ internal static class Constructs
         new("class Color { public int N; public static readonly Color Red = new(); public static readonly Color[] All = [Red]; }", "",
             ".Select(x => Color.All[0] == Color.Red)"),
 
+        // Deep and endless calls.
+        new(Chain("static int Limit;", "Limit"), "Limit = 7;", ".Select(x => Step0())"),
+        new(Chain("static int Bad;", "Bad++"), "", ".Select(x => Step0())", "changes the static field"),
+        new("static int Deep<T>(int n) => n == 0 ? 0 : Deep<List<T>>(n - 1) + Deep<T[]>(0) + 1;", "", ".Select(x => Deep<int>(x.Length))"),
+        new("class Nest<T> { public Nest<List<T>> Inner; }", "", ".Select(x => new Nest<int>().Inner is null)"),
+
         // Writes.
+        new("static readonly SortedSet<int> Sizes = [1, 2];", "", ".Select(x => Sizes.Reverse().First())"),
+        new("", "List<int> sizes = [1, 2];", ".Select(x => { sizes.Reverse(); return x; })", "changes the variable 'sizes'"),
+        new("", "HashSet<int> odd = [];", ".Select(x => { odd.SymmetricExceptWith([1]); return x; })", "changes the variable 'odd'"),
+        new("static readonly StringBuilder Text = new();", "", """.Select(x => Text.Replace("a", x).Length)""", "changes the static field"),
         new("", "var bad = 0;", """.Where(x => { if (x == "3") bad++; return true; })""", "changes the variable 'bad'"),
         new("", "var bad = 0;", ".Select(x => Interlocked.Increment(ref bad))", "changes the variable 'bad'"),
         new("", "var n = 0;", ".Where(x => int.TryParse(x, out n) && n > 3)", "changes the variable 'n'"),
@@ -150,6 +160,11 @@ internal static class Constructs
         new("", """var own = new CultureInfo("de-DE"); own.NumberFormat.NumberDecimalSeparator = "_";""", ".Select(x => 1.5.ToString(own))",
             "its formats were edited"),
     ];
+
+    /// <summary>Methods that each call the next. The last one returns the expression.</summary>
+    private static string Chain(string members, string last) => members
+        + string.Concat(Enumerable.Range(0, 300).Select(i => $"static int Step{i}() => Step{i + 1}();"))
+        + $"static int Step300() => {last};";
 
     /// <summary>A query with the members and the statements that it needs. With a refusal, no task of its job may run.</summary>
     internal sealed record Construct(string Members, string Setup, string Query, string? Refusal = null);
