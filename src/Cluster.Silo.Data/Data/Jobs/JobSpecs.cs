@@ -8,39 +8,26 @@ namespace Cluster.Silo.Data.Jobs;
 /// <summary>Converts between job options and the common spec.</summary>
 internal static class JobSpecs
 {
-    public static JobSpec Of(JobOptions options)
+    public static JobSpec Of(JobOptions options) => options switch
     {
-        var spec = new JobSpec
+        WordCountOptions words => new(options)
         {
-            Paths = options.Paths,
-            Output = options.Output,
-            Format = options.Format,
-            Top = options.Top,
-            SplitBytes = options.SplitBytes,
-            Partitions = options.Partitions,
-            Encoding = options.Encoding,
-        };
-        return options switch
+            Kind = JobSpec.WordCountKind,
+            Mapper = typeof(WordCountMapper).FullName!,
+            Reducer = typeof(WordCountReducer).FullName!,
+            Settings = WordCountSettings.Of(words),
+        },
+        MapReduceOptions own => new(options)
         {
-            WordCountOptions words => spec with
-            {
-                Kind = JobSpec.WordCountKind,
-                Mapper = typeof(WordCountMapper).FullName!,
-                Reducer = typeof(WordCountReducer).FullName!,
-                Settings = WordCountSettings.Of(words),
-            },
-            MapReduceOptions own => spec with
-            {
-                Kind = own.Mapper,
-                Mapper = own.Mapper,
-                Reducer = own.Reducer,
-                Assembly = own.Assembly,
-                Settings = own.Settings,
-            },
-            PipelineOptions pipeline => spec with { Kind = PipelineOptions.Kind, Pipeline = pipeline.Plan, Assembly = pipeline.Assembly },
-            _ => throw new ArgumentException($"{options.GetType()} is not a kind of job.", nameof(options)),
-        };
-    }
+            Kind = own.Mapper,
+            Mapper = own.Mapper,
+            Reducer = own.Reducer,
+            Assembly = own.Assembly,
+            Settings = own.Settings,
+        },
+        PipelineOptions pipeline => new(options) { Kind = PipelineOptions.Kind, Pipeline = pipeline.Plan, Assembly = pipeline.Assembly },
+        _ => throw new ArgumentException($"{options.GetType()} is not a kind of job.", nameof(options)),
+    };
 
     /// <summary>Reconstructs the options from a spec.</summary>
     public static JobOptions OptionsOf(JobSpec spec) => OwnOptionsOf(spec) with

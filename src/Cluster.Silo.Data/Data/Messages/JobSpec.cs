@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Data;
@@ -6,30 +7,23 @@ namespace Cluster.Silo.Data.Messages;
 
 /// <summary>The common form of all job options: a pipeline, or a mapper, a reducer and their settings.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobSpec")]
-internal sealed record JobSpec
+internal sealed record JobSpec : JobOptions
 {
     public const string WordCountKind = "WordCount";
 
+    public JobSpec()
+    {
+    }
+
+    /// <summary>Copies the options that all jobs have.</summary>
+    [SetsRequiredMembers]
+    public JobSpec(JobOptions options)
+        : base(options)
+    {
+    }
+
     [Id(0)]
     public string Kind { get; init; } = "";
-
-    [Id(1)]
-    public required IReadOnlyList<string> Paths { get; init; }
-
-    [Id(2)]
-    public string? Output { get; init; }
-
-    [Id(3)]
-    public OutputFormat Format { get; init; }
-
-    [Id(4)]
-    public int Top { get; init; }
-
-    [Id(5)]
-    public long SplitBytes { get; init; }
-
-    [Id(6)]
-    public int? Partitions { get; init; }
 
     [Id(7)]
     public string Mapper { get; init; } = "";
@@ -46,10 +40,6 @@ internal sealed record JobSpec
     /// <summary>The written plan of a pipeline. Null for other jobs.</summary>
     [Id(20)]
     public string? Pipeline { get; init; }
-
-    /// <summary>The encoding of files without a byte-order mark, or null.</summary>
-    [Id(11)]
-    public string? Encoding { get; init; }
 
     /// <summary>Word counts write words unchanged. Other jobs escape their keys, which may contain TSV delimiters.</summary>
     [JsonIgnore]
