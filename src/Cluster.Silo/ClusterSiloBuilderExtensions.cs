@@ -9,6 +9,7 @@ using Cluster.Silo.Backup;
 using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;
+using Cluster.Silo.Migrations;
 using Cluster.Silo.Scaling;
 using Cluster.Silo.Schedules;
 using Cluster.Silo.Security;
@@ -111,7 +112,9 @@ public static class ClusterSiloBuilderExtensions
         builder.AddMembership();
         builder.AddHealth();
         builder.AddLinks();
+        ProtocolFilter.AddTo(builder);
         builder.AddMessageLimit();
+        services.AddLifecycleParticipant<FormatUpgrade>();
         builder.AddClusterData();
         builder.AddClusterLearning();
         builder.AddClusterLocks();

@@ -69,6 +69,7 @@ public static class ClusterServiceCollectionExtensions
             // Filters that the host adds later run inside this one, and see each attempt.
             client.AddOutgoingGrainCallFilter<FailoverFilter>();
             client.AddActivityPropagation();
+            AddProtocolCheck(client.Services);
             MessageLimit.AddToClient(client.Services);
             AddOrleansDefaults(services);
             if (client.Services.AddTls(cluster.Settings, isSilo: false))
@@ -106,6 +107,14 @@ public static class ClusterServiceCollectionExtensions
     }
 
     private static bool Has<TService>(IServiceCollection services) => services.Any(service => service.ServiceType == typeof(TService));
+
+    private static void AddProtocolCheck(IServiceCollection services)
+    {
+        ProtocolCheck.AddTo(services, "client");
+        services.AddSingleton<IOutgoingGrainCallFilter>(provider => provider.GetRequiredService<ProtocolCheck>());
+        services.AddOptions<ClientConnectionOptions>()
+            .PostConfigure<ProtocolCheck>((connections, check) => connections.ConfigureConnection(check.Enforce));
+    }
 
     private static void AddOrleansDefaults(IServiceCollection services)
     {

@@ -134,13 +134,9 @@ internal sealed partial class PublishedCluster(IResourceBuilder<ClusterResource>
         if (mounts.Any(mount => mount.Source is not null && PublishedServers.IsWithin(folder, mount.Target)))
             return;
 
-        var problem = $"{silo.Name} would keep its registers in {folder}, which is on no named volume, and lose them with its container. "
-            + $"Remove Cluster:Registers:Folder and CLUSTER_DATA from its settings, or choose a folder below {DataFolder}.";
-        if (silo is not ProjectResource)
-            throw new DistributedApplicationException(problem);
-
-        // Compatibility(0.3.0): An AppHost written for 0.3.0 may add the volume in a publisher's callback, which the model does not show.
-        LogNoVolume(logger, problem);
+        throw new DistributedApplicationException(
+            $"{silo.Name} would keep its registers in {folder}, which is on no named volume, and lose them with its container. "
+            + $"Remove Cluster:Registers:Folder and CLUSTER_DATA from its settings, or choose a folder below {DataFolder}.");
     }
 
     /// <summary>Aspire's Kubernetes publisher turns volumes into emptyDir by default. We do not reference its package.</summary>
@@ -193,7 +189,4 @@ internal sealed partial class PublishedCluster(IResourceBuilder<ClusterResource>
     [LoggerMessage(LogLevel.Warning, "The cluster '{Cluster}' is published without a store, so it cannot have tables. "
         + "Add the package Cluster.Stores.S3 to the silo, and call AddS3Stores.")]
     private static partial void LogNoStore(ILogger logger, string cluster);
-
-    [LoggerMessage(LogLevel.Warning, "{Problem}")]
-    private static partial void LogNoVolume(ILogger logger, string problem);
 }

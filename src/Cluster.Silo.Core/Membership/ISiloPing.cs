@@ -5,6 +5,6 @@ namespace Cluster.Silo.Membership;
 /// <summary>Checks that another silo responds.</summary>
 internal interface ISiloPing
 {
-    /// <summary>Makes a call that has no effect and that silos of all releases answer.</summary>
+    /// <summary>Makes a call that has no effect.</summary>
     Task PingAsync(SiloAddress silo);
 }

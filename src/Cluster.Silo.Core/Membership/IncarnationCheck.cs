@@ -1,4 +1,5 @@
-using System.Buffers;
+using System.IO.Pipelines;
+using Cluster.Messaging.Hosting;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime;
 using Orleans.Serialization;
@@ -11,9 +12,6 @@ namespace Cluster.Silo.Membership;
 /// </summary>
 internal sealed class IncarnationCheck(Serializer serializer)
 {
-    /// <summary>Orleans' own limit.</summary>
-    private const int MaxPreambleBytes = 1024;
-
     /// <summary>Must come after TLS in the middleware of outbound connections.</summary>
     public void Enforce(IConnectionBuilder builder) => builder.Use(Before);
 
@@ -27,42 +25,33 @@ internal sealed class IncarnationCheck(Serializer serializer)
     {
         // Generation 0 matches any incarnation.
         if (WantedBy(connection) is { Generation: not 0 } wanted)
-            connection.Transport = new HeldTransport(connection.Transport, CheckAsync(connection, wanted));
+        {
+            var check = CheckAsync(connection, wanted);
+            connection.Transport = new HeldTransport(
+                connection.Transport, check, (output, preamble, cancellation) => SendAfterAsync(check, output, preamble, cancellation));
+        }
+
         return next(connection);
     };
 
     private async Task CheckAsync(ConnectionContext connection, SiloAddress wanted)
     {
-        if (await PeekAsync(connection).ConfigureAwait(false) is { } found && found.Generation != wanted.Generation)
+        // A silo sends its preamble without waiting for ours.
+        var preamble = await Preambles.PeekAsync(connection).ConfigureAwait(false);
+        if (serializer.Deserialize<SiloPreamble>(preamble)?.Address is { } found && found.Generation != wanted.Generation)
             throw new ConnectionAbortedException($"Silo {wanted} has exited: {found} has its port.");
     }
 
-    /// <summary>Reads the other silo's address, and leaves the bytes for Orleans. A silo sends it without waiting for ours.</summary>
-    private async Task<SiloAddress?> PeekAsync(ConnectionContext connection)
+    /// <summary>
+    /// Only the length is sent before the check has passed. A silo with TLS sends nothing until the first bytes show whether the connection
+    /// is encrypted, so both silos would otherwise wait.
+    /// </summary>
+    private static async ValueTask<FlushResult> SendAfterAsync(
+        Task check, PipeWriter output, ReadOnlyMemory<byte> preamble, CancellationToken cancellationToken)
     {
-        var input = connection.Transport.Input;
-        while (true)
-        {
-            var read = await input.ReadAsync().ConfigureAwait(false);
-            var isWhole = false;
-            try
-            {
-                if (read.IsCanceled || read.IsCompleted)
-                    throw new ConnectionAbortedException("The connection was closed before the other silo identified itself.");
-                var reader = new SequenceReader<byte>(read.Buffer);
-                if (!reader.TryReadLittleEndian(out int length))
-                    continue;
-                if (length is < 0 or > MaxPreambleBytes)
-                    throw new ConnectionAbortedException($"{connection.RemoteEndPoint} does not answer as an Orleans silo.");
-                isWhole = reader.TryReadExact(length, out var preamble);
-                if (isWhole)
-                    return serializer.Deserialize<SiloPreamble>(preamble)?.Address;
-            }
-            finally
-            {
-                input.AdvanceTo(read.Buffer.Start, isWhole ? read.Buffer.Start : read.Buffer.End);
-            }
-        }
+        await output.WriteAsync(preamble[..sizeof(int)], cancellationToken).ConfigureAwait(false);
+        await check.ConfigureAwait(false);
+        return await output.WriteAsync(preamble[sizeof(int)..], cancellationToken).ConfigureAwait(false);
     }
 }
 

@@ -201,7 +201,7 @@ internal sealed partial class PeerWatch(
         Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
         foreach (var peer in _view.Peers.Where(peer => warns && !peer.Address.Equals(silo)))
         {
-            // A silo of 0.3.0 or earlier refuses this call and does not need it. Any other pings the suspect when it has to vote.
+            // A silo that misses this call pings the suspect when it has to vote.
             silos.SuspectAsync(peer.Address, silo).Ignore();
         }
 

@@ -36,11 +36,12 @@ internal abstract class GrainDatabase(string name)
         await command.ExecuteScalarAsync(cancellationToken);
     }
 
-    /// <summary>Records a format that needs no script. Silos that do not know it refuse to start from then on.</summary>
-    public async Task RaiseFormatAsync(int format, CancellationToken cancellationToken)
+    /// <summary>Records the current format. Silos that do not know it refuse to start from then on.</summary>
+    public async Task RecordFormatAsync(CancellationToken cancellationToken)
     {
+        const int Format = StorageFormat.Current;
         await using var connection = await Source.OpenConnectionAsync(cancellationToken);
-        await ExecuteAsync(connection, null, $"UPDATE ClusterStorage SET Format = {format} WHERE Format < {format}", cancellationToken);
+        await ExecuteAsync(connection, null, $"UPDATE ClusterStorage SET Format = {Format} WHERE Format < {Format}", cancellationToken);
     }
 
     /// <summary>Applies the missing migration scripts. The transaction must exclude concurrent migrations.</summary>
@@ -53,15 +54,15 @@ internal abstract class GrainDatabase(string name)
         recorded.CommandText = "SELECT COALESCE(MAX(Format), 0) FROM ClusterStorage";
         var found = Convert.ToInt32(await recorded.ExecuteScalarAsync(cancellationToken), CultureInfo.InvariantCulture);
         StorageFormat.ThrowIfNewer(found, $"The {Kind} database of grain storage '{Name}'");
-        if (found >= StorageFormat.Current)
+        if (found >= StorageFormat.OfTables)
             return;
 
-        for (var format = found + 1; format <= StorageFormat.Current; format++)
+        for (var format = found + 1; format <= StorageFormat.OfTables; format++)
             await ExecuteAsync(connection, transaction, ReadScript($"grains.{Dialect}.{format}.sql"), cancellationToken);
         await ExecuteAsync(
             connection,
             transaction,
-            $"DELETE FROM ClusterStorage; INSERT INTO ClusterStorage (Format) VALUES ({StorageFormat.Current})",
+            $"DELETE FROM ClusterStorage; INSERT INTO ClusterStorage (Format) VALUES ({StorageFormat.OfTables})",
             cancellationToken);
     }
 
@@ -80,7 +81,7 @@ internal abstract class GrainDatabase(string name)
     private static string ReadScript(string file)
     {
         var assembly = typeof(GrainDatabase).Assembly;
-        using var stream = assembly.GetManifestResourceStream($"Cluster.Silo.Storage.{file}")
+        using var stream = assembly.GetManifestResourceStream($"Cluster.Silo.Migrations.{file}")
             ?? throw new InvalidOperationException($"The resource {file} is missing from {assembly.GetName().Name}.");
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();

@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The key of a grain state: the state's name and its owner, which is the grain's type and exact key. It also holds the address at which
-/// format 1 silos look for the state. Several owners can share an address, because it omits the type and treats the keys <c>07</c>,
+/// The key of a grain state: the state's name and its owner, which is the grain's type and exact key. It also holds the address that
+/// the state has in format 1. Several owners can share an address, because it omits the type and treats the keys <c>07</c>,
 /// <c>7</c> and the integer 7 as equal.
 /// </summary>
 /// <param name="Service">The service ID. Successive clusters with the same ID share their states.</param>

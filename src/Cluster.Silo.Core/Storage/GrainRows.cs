@@ -5,10 +5,10 @@ using System.Security.Cryptography;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// Reads and writes grain state rows. Each row records its owner. It uses the grain's format 1 address unless another grain's row has taken
-/// it, so silos of both formats share the same rows during an upgrade.
+/// Reads and writes grain state rows. Each row records its owner. It has the address that Orleans' own provider gives the grain, unless
+/// another grain's row has taken it.
 /// <para>
-/// Compatibility(0.1.0): A format 1 row has no owner, so it could belong to any grain with that address, and each of them reads it. The
+/// A row of format 1 has no owner, and no migration can tell which of the grains with its address wrote it. So each of them reads it. The
 /// first to write takes over the row, and leaves a copy with an empty owner for the others at the inverse address.
 /// </para>
 /// </summary>

@@ -1,29 +1,25 @@
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The storage format number. It increases with each change that needs a migration or that earlier versions cannot handle. Storage without
-/// a recorded format is either new or of format 1.
+/// The storage format number. It increases with each release that stores something which earlier ones would misread. Storage without a
+/// recorded format is either new or of format 1. docs/operations/storage.md lists the formats.
 /// </summary>
-/// <remarks>
-/// 1: the first release. 2: rows of grain states name their owner. 3: shards of registers have a floor of versions.
-/// </remarks>
 internal static class StorageFormat
 {
-    /// <summary>The format that a silo records at startup. It remains compatible with silos of earlier releases.</summary>
-    public const int Current = 2;
+    public const int Current = 4;
 
-    /// <summary>Recorded in grain storage before the first shard gets a floor, which happens only when all silos know it.</summary>
-    public const int WithFloors = 3;
+    /// <summary>The last format that changed the tables of grain storage. Each format up to it has a script.</summary>
+    public const int OfTables = 2;
 
     /// <param name="found">The format that is recorded.</param>
     /// <param name="what">Describes the storage, as the subject of the error message.</param>
     public static void ThrowIfNewer(int found, string what)
     {
-        if (found > WithFloors)
+        if (found > Current)
         {
             throw new ClusterException(
                 $"{what} has storage format {found}, which a later version of Cluster wrote; " +
-                $"this version knows the formats up to {WithFloors}. " +
+                $"this version knows the formats up to {Current}. " +
                 "Start the silo with that later version, or give it other storage.");
         }
     }

@@ -8,20 +8,25 @@ internal static class StorageFormatFile
 {
     public const string Name = "storage-format";
 
-    /// <summary>
-    /// Checks that this version supports the folder's format, and records the current one. Silos may call this concurrently.
-    /// </summary>
+    /// <summary>Returns the folder's format, or 0 if it has no record.</summary>
     /// <exception cref="ClusterException">A later version of Cluster has written to the folder.</exception>
-    public static void Open(string folder)
+    public static int Check(string folder)
     {
         var file = Path.Combine(folder, Name);
         var found = File.Exists(file) ? Parse(file) : 0;
         StorageFormat.ThrowIfNewer(found, $"The data folder {folder}");
-        if (found == StorageFormat.Current)
+        return found;
+    }
+
+    /// <summary>Records the current format. Silos may call this concurrently.</summary>
+    public static void Record(string folder)
+    {
+        if (Check(folder) == StorageFormat.Current)
             return;
 
         // Flush a temporary file and rename it, so that a crash cannot leave a partial file.
         Directory.CreateDirectory(folder);
+        var file = Path.Combine(folder, Name);
         var written = $"{file}.{Guid.NewGuid():N}";
         using (var stream = new FileStream(written, FileMode.CreateNew))
         using (var writer = new StreamWriter(stream))
@@ -42,8 +47,7 @@ internal static class StorageFormatFile
             ? format
             : throw new ClusterException(
                 $"{file} should hold the number of the folder's storage format and holds '{text}'. "
-                + $"Restore the file from a backup of the folder; "
-                    +
-                $"if only this version of Cluster has used the folder, write {StorageFormat.Current} into it.");
+                + "Restore the file from a backup of the folder; "
+                + $"if only this version of Cluster has used the folder, write {StorageFormat.Current} into it.");
     }
 }

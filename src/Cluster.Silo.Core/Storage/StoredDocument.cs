@@ -5,8 +5,8 @@ namespace Cluster.Silo.Storage;
 
 /// <summary>A grain state that holds JSON: a lock shard, a latch, the map of registers, a job.</summary>
 /// <remarks>
-/// Compatibility(0.1.0): Version 0.1.0 has four classes of this shape. Orleans' binary format does not name the class. Its JSON format
-/// does, and refuses another name, so the converter neither reads nor writes one.
+/// Version 0.1.0 stored it under four class names. Orleans' binary format does not name the class. Its JSON format does, and
+/// refuses another name, so the converter neither reads nor writes one.
 /// </remarks>
 [GenerateSerializer, Alias("Cluster.Data.StoredDocument"), JsonConverter(typeof(WithoutTypeName))]
 internal sealed class StoredDocument

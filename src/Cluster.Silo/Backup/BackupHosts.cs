@@ -1,5 +1,4 @@
 using Cluster.Backup;
-using Orleans.Metadata;
 using Orleans.Runtime.Services;
 
 namespace Cluster.Silo.Backup;
@@ -8,11 +7,8 @@ namespace Cluster.Silo.Backup;
 internal sealed record BackupSilo(IBackupHost Host, BackupHostStatus Status);
 
 /// <summary>Finds the backup hosts of all silos.</summary>
-internal sealed class BackupHosts(
-    IServiceProvider services,
-    IClusterMembershipService membership,
-    IClusterManifestProvider manifests,
-    GrainInterfaceTypeResolver interfaces) : GrainServiceClient<IBackupHost>(services)
+internal sealed class BackupHosts(IServiceProvider services, IClusterMembershipService membership)
+    : GrainServiceClient<IBackupHost>(services)
 {
     /// <summary>The silos that are not known to be dead.</summary>
     public IReadOnlyList<ClusterMember> Members =>
@@ -22,27 +18,15 @@ internal sealed class BackupHosts(
     public async Task RefreshAsync() => await membership.Refresh();
 
     /// <summary>Asks all members. Returns those that answer, and the names of the others.</summary>
-    /// <exception cref="ClusterException">A silo is of an earlier release.</exception>
     public async Task<(IReadOnlyList<BackupSilo> Silos, IReadOnlyList<string> Silent)> AskAsync()
     {
         var members = Members.OrderBy(member => member.Name, StringComparer.Ordinal).ToList();
-        // Compatibility(0.2.0): Those silos have no backup grain.
-        var needed = interfaces.GetGrainInterfaceType(typeof(IBackupGrain));
-        var old = members.FindAll(member =>
-            manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest) && !manifest.Interfaces.ContainsKey(needed));
-        if (old.Count > 0)
-        {
-            throw new ClusterException(
-                $"Silos of an earlier version cannot take part in a backup, restore or recovery: "
-                + $"{Join(old.Select(member => member.Name))}. Upgrade them first.");
-        }
-
         var answers = await Task.WhenAll(members.Select(TryAskAsync));
         return ([.. answers.OfType<BackupSilo>()], [.. members.Where((_, index) => answers[index] is null).Select(member => member.Name)]);
     }
 
     /// <summary>Queries all members and requires all to respond, because a silo that missed a restore would keep its old state.</summary>
-    /// <exception cref="ClusterException">A silo does not answer, or is of an earlier release.</exception>
+    /// <exception cref="ClusterException">A silo does not answer.</exception>
     public async Task<IReadOnlyList<BackupSilo>> AskAllAsync()
     {
         var (silos, silent) = await AskAsync();

@@ -76,7 +76,7 @@ internal sealed class BackupSource(
         Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, List<BackupContent>? tables, DateTimeOffset takenAt,
         CancellationToken cancellationToken)
     {
-        using var writer = new BackupWriter(to, cancellationToken, tables is not null);
+        using var writer = new BackupWriter(to, cancellationToken);
         await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity.FirstEpoch));
         foreach (var content in tables ?? [])
             await writer.WriteAsync(content);

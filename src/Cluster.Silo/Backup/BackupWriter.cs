@@ -23,11 +23,11 @@ internal sealed class BackupWriter : IDisposable
     private long _sagas;
     private long _rows;
 
-    public BackupWriter(Stream to, CancellationToken cancellationToken, bool hasTables = false)
+    public BackupWriter(Stream to, CancellationToken cancellationToken)
     {
         (_to, _cancellation) = (to, cancellationToken);
         _buffer.WriteBytes(BackupFile.Signature);
-        _buffer.Write(hasTables ? BackupFile.Format : BackupFile.FormatWithoutTables);
+        _buffer.Write(BackupFile.Format);
     }
 
     public ValueTask WriteAsync(BackupContent content)

@@ -59,12 +59,6 @@ internal sealed class RestoreOrders(IServiceProvider services)
         return (json is null ? null : JsonSerializer.Deserialize<RestoreOrder>(json), eTag);
     }
 
-    /// <summary>
-    /// Compatibility(0.2.0): Prevents silos of earlier releases from starting. They would ignore both the order and the new state's floors.
-    /// </summary>
-    public Task RaiseFormatAsync(CancellationToken cancellationToken) => services.GetServices<GrainDatabase>()
-        .First(database => database.Name == "Default").RaiseFormatAsync(StorageFormat.WithFloors, cancellationToken);
-
     /// <exception cref="InconsistentStateException">The order was changed concurrently.</exception>
     public Task WriteAsync(RestoreOrder order, string? eTag) => Row.WriteAsync(order.ToString(), eTag);
 

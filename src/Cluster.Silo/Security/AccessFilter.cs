@@ -6,6 +6,7 @@ using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
 using Cluster.Security;
+using Cluster.Silo.Messaging;
 using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,17 +20,13 @@ namespace Cluster.Silo.Security;
 internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
     : IIncomingGrainCallFilter
 {
-    /// <summary>The ID prefix of Orleans' hosted client, which runs in a silo's process.</summary>
-    private const string HostedClientPrefix = "hosted-";
-
     private const int MaxTickets = 10_000;
 
     private readonly ConcurrentDictionary<string, (string? Program, DateTimeOffset End)> _tickets = new(StringComparer.Ordinal);
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        var isOfClient = context.SourceId is { } source && source.IsClient()
-            && !source.Key.ToString()!.StartsWith(HostedClientPrefix, StringComparison.Ordinal);
+        var isOfClient = ProtocolFilter.IsFromClient(context);
         if ((!isOfClient && WriteRules.Caller is null) || GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
             return context.Invoke();
 
@@ -42,9 +39,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
     private async Task InvokeReadAsync(IIncomingGrainCallContext context, GuardedCall call)
     {
-        // Compatibility(0.3.0): Clients up to 0.3.0 cannot send a ticket with these calls, and need the replies to get the results of their
-        // own jobs.
-        if (RequestContext.Get(Ticket.Key) is null || Identify() is not { } program || rules.Refuse(program, call, null) is not { } refusal)
+        if (Identify() is not { } program || rules.Refuse(program, call, null) is not { } refusal)
         {
             await context.Invoke().ConfigureAwait(true);
             return;
@@ -116,7 +111,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         await context.Invoke().ConfigureAwait(true);
         var reply = (RegisterBatchReply)context.Result!;
         var others = new Queue<RegisterReply>(reply.Replies);
-        var replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : Denied(refusal));
+        var replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : RegisterReply.Denied(refusal));
         context.Result = reply with { Replies = replies };
     }
 
@@ -134,8 +129,6 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
             return Array.ConvertAll(ops, op => IsChange(op) ? invalidTicket.Message : null);
         }
     }
-
-    private static RegisterReply Denied(string reason) => RegisterReply.NoQuorum with { Reason = reason, IsDenied = true };
 
     private static bool IsChange(RegisterOp op) =>
         op.Kind is RegisterOpKind.Write or RegisterOpKind.CompareAndSet or RegisterOpKind.Promise && !ReservedNames.Has(op.Name);
@@ -156,11 +149,11 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     internal string? Identify(string? ticket)
     {
         var now = time.GetUtcNow();
-        if (ticket is null or Ticket.OnRequest)
+        if (ticket is null)
         {
             throw new TicketMissingException(
                 $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not identify itself: "
-                + $"it uses an earlier version of Cluster, or has no {TlsSettings.SectionName}.");
+                + $"it has no {TlsSettings.SectionName}.");
         }
 
         if (_tickets.TryGetValue(ticket, out var known) && known.End > now)

@@ -10,10 +10,7 @@ namespace Cluster.Backup;
 internal static class BackupFile
 {
     /// <summary>The format version. Increment it when earlier releases could not restore the new files.</summary>
-    public const byte Format = 2;
-
-    /// <summary>Compatibility(0.3.0): The format of a backup without tables, which 0.3.0 can restore.</summary>
-    public const byte FormatWithoutTables = 1;
+    public const byte Format = 3;
 
     private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
 
@@ -88,7 +85,7 @@ internal static class BackupFile
             GrainStates = reader.ReadInt64(),
             AbsentSilos = reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries),
 
-            // Compatibility(0.3.0): An older summary ends before this field.
+            // A summary that 0.3.0 wrote ends before this field.
             Omitted = file.Position < file.Length - TailBytes
                 ? reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 : ["the files of all tables and stores", .. AlwaysOmitted],

@@ -29,7 +29,7 @@ public sealed partial class ClusterBackups
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <exception cref="ClusterException">The store cannot be read.</exception>
     public async Task<IReadOnlyList<StoredBackup>> ListAsync(string? path = null, CancellationToken cancellationToken = default) =>
-        await CallAsync(grain => grain.InspectAsync(path, checks: false, cancellationToken)).ConfigureAwait(false);
+        await Grain(Guid.NewGuid()).InspectAsync(path, checks: false, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Reads backups with all copies of their tables, and reports what cannot be restored. A damaged copy is made again if the table still
@@ -37,7 +37,7 @@ public sealed partial class ClusterBackups
     /// </summary>
     /// <inheritdoc cref="ListAsync"/>
     public async Task<IReadOnlyList<StoredBackup>> CheckAsync(string? path = null, CancellationToken cancellationToken = default) =>
-        await CallAsync(grain => grain.InspectAsync(path, checks: true, cancellationToken)).ConfigureAwait(false);
+        await Grain(Guid.NewGuid()).InspectAsync(path, checks: true, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Like <see cref="RestoreAsync"/>, but continues without the tables whose copies are damaged. Such a table keeps its name, and every
@@ -69,19 +69,6 @@ public sealed partial class ClusterBackups
     private Task<T> InStoreAsync<T>(string path, Func<IBackupGrain, Task<T>> call)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
-        return CallAsync(call);
-    }
-
-    private async Task<T> CallAsync<T>(Func<IBackupGrain, Task<T>> call)
-    {
-        try
-        {
-            return await call(Grain(Guid.NewGuid())).ConfigureAwait(false);
-        }
-        catch (TypeLoadException old)
-        {
-            // Compatibility(0.3.0): Older silos lack these methods.
-            throw new ClusterException("A silo of an earlier version cannot do this with backups in a store. Upgrade all silos.", old);
-        }
+        return call(Grain(Guid.NewGuid()));
     }
 }

@@ -5,7 +5,7 @@ namespace Cluster.Backup;
 
 /// <summary>
 /// Backs up and restores a running cluster, and recovers it from the surviving disks. If <c>Cluster:Access</c> is configured, these
-/// operations require the <c>operator</c> role. All silos must run version 0.3.0 or later.
+/// operations require the <c>operator</c> role.
 /// </summary>
 public sealed partial class ClusterBackups
 {
@@ -137,18 +137,7 @@ public sealed partial class ClusterBackups
         }
     }
 
-    private IBackupGrain Grain(Guid id)
-    {
-        try
-        {
-            return _grains.GetGrain<IBackupGrain>(id);
-        }
-        catch (ArgumentException unknown)
-        {
-            // Compatibility(0.2.0): Older silos lack this grain.
-            throw new ClusterException("No silo of this cluster can back up or restore. Upgrade all silos to 0.3.0 or later.", unknown);
-        }
-    }
+    private IBackupGrain Grain(Guid id) => _grains.GetGrain<IBackupGrain>(id);
 
     private static void CheckIsLocalFile(string path)
     {

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -10,6 +11,7 @@ internal sealed partial class ConnectWithinTimeout(
     IOptions<ClusterClientOptions> options,
     IOptions<ClusterOptions> cluster,
     ClientClustering clustering,
+    ProtocolCheck protocol,
     TimeProvider time,
     ILogger<ConnectWithinTimeout> logger,
     TlsConnections? tls = null) : IClientConnectionRetryFilter
@@ -20,6 +22,9 @@ internal sealed partial class ConnectWithinTimeout(
 
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
     {
+        if (protocol.Refusal is { } mismatch)
+            throw new ClusterException(mismatch);
+
         if (_firstFailure is not { } first)
         {
             _firstFailure = first = time.GetTimestamp();

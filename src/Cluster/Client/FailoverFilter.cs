@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -19,6 +20,7 @@ namespace Cluster.Client;
 internal sealed partial class FailoverFilter(
     IServiceProvider services,
     GatewayConnections connections,
+    ProtocolCheck protocol,
     ClientClustering clustering,
     IOptions<ClientMessagingOptions> messaging,
     IOptions<ClusterClientOptions> options,
@@ -71,7 +73,10 @@ internal sealed partial class FailoverFilter(
     private ClusterException GiveUp(Call call, Exception? failure)
     {
         if (connections.StillDisconnectedSince(call.DisconnectedMark))
-            return new ClusterUnreachableException($"{call} could not be sent: no silo could be reached. {failure?.Message}", failure);
+        {
+            return new ClusterUnreachableException(
+                $"{call} could not be sent: no silo could be reached. {protocol.Refusal ?? failure?.Message}", failure);
+        }
 
         return failure is null
             ? new OutcomeUnknownException(

@@ -35,7 +35,8 @@ public sealed class ClusterSilos
         ArgumentException.ThrowIfNullOrEmpty(silo);
         var (time, fewest) = (TimeProvider.System, int.MaxValue);
         var movedAt = time.GetTimestamp();
-        while (await AskToLeaveAsync(silo, cancellationToken).ConfigureAwait(false) is var held and > 0)
+        var directory = _grains.GetGrain<ISiloDirectory>(0);
+        while (await directory.LeaveAsync(silo, cancellationToken).ConfigureAwait(false) is var held and > 0)
         {
             if (held < fewest)
                 (fewest, movedAt) = (held, time.GetTimestamp());
@@ -58,17 +59,4 @@ public sealed class ClusterSilos
     /// <exception cref="OutcomeUnknownException">No silo responded in time.</exception>
     public Task<ScalingAdvice> AdviseScalingAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<IScalingGrain>(0).AdviseAsync(cancellationToken);
-
-    private async Task<int> AskToLeaveAsync(string silo, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await _grains.GetGrain<ISiloDirectory>(0).LeaveAsync(silo, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TypeLoadException old)
-        {
-            // Compatibility(0.4.0): Older silos lack this method.
-            throw new ClusterException("A silo of an earlier version hands over its replicas only when it stops. Upgrade all silos.", old);
-        }
-    }
 }

@@ -20,14 +20,14 @@ public sealed record SiloInfo(
 {
     /// <summary>
     /// Gets the reason why the silo has had no quorum of register replicas for several seconds. Locks, transactions and sagas need that
-    /// quorum too. Null if the silo has one, did not respond, or runs version 0.3.0 or earlier.
+    /// quorum too. Null if the silo has one, or did not respond.
     /// </summary>
     [Id(7)]
     public string? QuorumProblem { get; init; }
 
     /// <summary>
     /// Gets the reason why grain storage or the membership store does not respond to the silo, or names a disk that is full. Null if the
-    /// silo did not respond or runs version 0.3.0 or earlier. A database that hangs shows about two seconds after the first request.
+    /// silo did not respond. A database that hangs shows about two seconds after the first request.
     /// </summary>
     [Id(8)]
     public string? StorageProblem { get; init; }

@@ -14,9 +14,6 @@ internal static class Ticket
     /// <summary>The ticket's key in Orleans' <c>RequestContext</c>.</summary>
     public const string Key = "cluster.ticket";
 
-    /// <summary>Sent in place of a ticket with a call that reads contents: the client will send one if the silo asks.</summary>
-    public const string OnRequest = "on-request";
-
     public static string Sign(TlsCertificate certificate, string clusterId, DateTimeOffset end)
     {
         var seconds = end.ToUnixTimeSeconds();

@@ -15,7 +15,7 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
 
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
-        if (GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
+        if (GuardedCall.Find(context.InterfaceName, context.MethodName) is null)
         {
             await context.Invoke().ConfigureAwait(false);
             return;
@@ -23,9 +23,6 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
 
         if (_ticket is null)
         {
-            if (call.ReadAreas is not null)
-                RequestContext.Set(Ticket.Key, Ticket.OnRequest);
-
             try
             {
                 await context.Invoke().ConfigureAwait(false);

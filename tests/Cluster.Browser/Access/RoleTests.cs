@@ -122,15 +122,16 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
     }
 
     [LongFact]
-    public async Task ReleasedClient_WhichSendsNoTicketWithAStatusCall_StillGetsItsResult()
+    public async Task Client_ThatOmitsItsTicket_GetsNoStatusOfAJob()
     {
         var batch = await cluster.ConnectAsync("batch");
-        var job = await batch.Data.StartAsync(new WordCountOptions { Paths = [cluster.Write("old.txt", "a")] }, Cancel);
-        var released = await cluster.ConnectAsync("batch", services =>
+        var job = await batch.Data.StartAsync(new WordCountOptions { Paths = [cluster.Write("unnamed.txt", "a")] }, Cancel);
+        var unnamed = await cluster.ConnectAsync("batch", services =>
             services.Remove(services.Single(service => !service.IsKeyedService && service.ImplementationType?.Name == "TicketFilter")));
 
         Assert.Single((await job.WaitAsync(Cancel)).Top);
-        Assert.Single((await released.Data.Get(job.Id).WaitAsync(Cancel)).Top);
+        var refused = await Assert.ThrowsAnyAsync<ClusterException>(() => unnamed.Data.Get(job.Id).WaitAsync(Cancel));
+        Assert.Contains("did not identify itself", refused.Message, StringComparison.Ordinal);
     }
 
     /// <summary>A pipeline's items are compressed, so any value of <c>rows</c> counts.</summary>

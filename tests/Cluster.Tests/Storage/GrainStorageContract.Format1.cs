@@ -8,7 +8,7 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>Tests rows written by silos of the first release, both before an upgrade and in a mixed cluster.</summary>
+/// <summary>Tests rows written by silos of the first release.</summary>
 public abstract partial class GrainStorageContract
 {
     public static TheoryData<string, string> Format1Grains => new()
@@ -28,35 +28,22 @@ public abstract partial class GrainStorageContract
 
     [Theory]
     [MemberData(nameof(Format1Grains))]
-    public async Task Grain_ThatMovesBetweenSilosOfBothFormats_KeepsItsState(string stateName, string key)
+    public async Task Grain_WrittenInFormat1_KeepsItsState(string stateName, string key)
     {
         var (today, earlier) = (await OpenAsync(), await StartFormat1Async());
         var grain = GrainId.Create($"{Guid.NewGuid():N}", key);
         await earlier.WriteStateAsync(stateName, grain, State("1"));
 
-        for (var write = 2; write < 8; write++)
+        for (var write = 2; write < 4; write++)
         {
-            var (from, to) = write % 2 == 0 ? (earlier, today) : (today, earlier);
-            var state = await ReadAsync(to, grain, stateName);
-            Assert.Equal((await ReadAsync(from, grain, stateName)).ETag, state.ETag);
+            var state = await ReadAsync(today, grain, stateName);
             Assert.Equal($"{write - 1}", state.State!.Text);
             state.State.Text = $"{write}";
-            await to.WriteStateAsync(stateName, grain, state);
+            await today.WriteStateAsync(stateName, grain, state);
         }
 
         // Clean up, because other tests use the same format 1 address, and therefore the same row.
         await today.ClearStateAsync(stateName, grain, await ReadAsync(today, grain, stateName));
-    }
-
-    [Fact]
-    public async Task Grain_FirstWrittenByTodaysSilo_IsFoundByOneOfFormat1()
-    {
-        var (today, earlier) = (await OpenAsync(), await StartFormat1Async());
-        var grain = NewGrain();
-
-        await today.WriteStateAsync(StateName, grain, State("new"));
-
-        Assert.Equal("new", (await ReadAsync(earlier, grain)).State!.Text);
     }
 
     [Theory]
@@ -111,14 +98,13 @@ public abstract partial class GrainStorageContract
             await earlier.WriteStateAsync(StateName, grain, State("old"));
             var outcomes = await Task.WhenAll(Enumerable.Range(0, 8).Select(writer => Task.Run(async () =>
             {
-                var storage = writer < 6 ? today : earlier;
-                var state = await ReadAsync(storage, grain);
+                var state = await ReadAsync(today, grain);
                 if (state.State!.Text != "old")
                     return null;
                 state.State.Text = $"{writer}";
                 try
                 {
-                    await storage.WriteStateAsync(StateName, grain, state);
+                    await today.WriteStateAsync(StateName, grain, state);
                     return state.State.Text;
                 }
                 catch (InconsistentStateException)
@@ -158,7 +144,7 @@ public abstract partial class GrainStorageContract
         Assert.Equal("old", state.State!.Text);
         state.State.Text = "new";
         await today.WriteStateAsync(StateName, grain, state);
-        Assert.Equal("new", (await ReadAsync(earlier, grain)).State!.Text);
+        Assert.Equal("new", (await ReadAsync(today, grain)).State!.Text);
         Assert.Null((await ReadAsync(today, grain, "job")).ETag);
     }
 
@@ -183,12 +169,12 @@ public abstract partial class GrainStorageContract
         var database = NewDatabase();
         await database.UpgradeAsync(CancellationToken.None);
 
-        await database.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
+        await database.RecordFormatAsync(CancellationToken.None);
         await database.UpgradeAsync(CancellationToken.None);
 
         await using var connection = await database.Source.OpenConnectionAsync(TestContext.Current.CancellationToken);
         await using var format = connection.CreateCommand();
-        format.CommandText = "SELECT COUNT(*) FROM ClusterStorage WHERE Format = 3";
+        format.CommandText = "SELECT COUNT(*) FROM ClusterStorage WHERE Format = 4";
         Assert.Equal(1L, await format.ExecuteScalarAsync(TestContext.Current.CancellationToken));
     }
 

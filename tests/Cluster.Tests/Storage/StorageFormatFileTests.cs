@@ -11,9 +11,9 @@ public sealed class StorageFormatFileTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Open_ByManySilosAtOnce_RecordsTheFormat()
+    public async Task Record_ByManySilosAtOnce_RecordsTheFormat()
     {
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => StorageFormatFile.Open(_folder.Path))));
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => StorageFormatFile.Record(_folder.Path))));
 
         Assert.Equal([File], Directory.GetFileSystemEntries(_folder.Path));
         Assert.Equal($"{StorageFormat.Current}\n", await System.IO.File.ReadAllTextAsync(File, TestContext.Current.CancellationToken));
@@ -23,11 +23,11 @@ public sealed class StorageFormatFileTests : IDisposable
     [InlineData("99", "has storage format 99, which a later version of Cluster wrote")]
     [InlineData("", "should hold the number of the folder's storage format")]
     [InlineData("two", "holds 'two'")]
-    public void Open_OfAFolderThatThisVersionCannotRead_IsRefusedAndChangesNothing(string recorded, string message)
+    public void Record_OfAFolderThatThisVersionCannotRead_IsRefusedAndChangesNothing(string recorded, string message)
     {
         System.IO.File.WriteAllText(File, recorded);
 
-        var refused = Assert.Throws<ClusterException>(() => StorageFormatFile.Open(_folder.Path));
+        var refused = Assert.Throws<ClusterException>(() => StorageFormatFile.Record(_folder.Path));
 
         Assert.Contains(message, refused.Message, StringComparison.Ordinal);
         Assert.Equal(recorded, System.IO.File.ReadAllText(File));

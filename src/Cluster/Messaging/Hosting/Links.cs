@@ -123,7 +123,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         }
         catch (Exception failure)
         {
-            // Silos of earlier versions do not support this call.
+            // The caller uses grain calls instead.
             LogNotOpened(logger, failure.Message);
             return null;
         }

@@ -43,10 +43,5 @@ internal sealed record RegisterReply(
 
     public DateTimeOffset? Expiry => ExpiresAt is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at) : null;
 
-    public bool IsDenied
-    {
-        init => Kind = RegisterReplyKind.Denied;
-    }
-
     public static RegisterReply Denied(string reason) => new(RegisterReplyKind.Denied, Reason: reason);
 }

@@ -57,7 +57,7 @@ internal sealed partial class ReplicaStorage(
 
     private Task OpenAsync(CancellationToken cancellationToken)
     {
-        StorageFormatFile.Open(folders.Root);
+        StorageFormatFile.Check(folders.Root);
         _map = new RegisterMapFile(Folder);
         var replicas = OpenLog();
         if (replicas.Start is not null)

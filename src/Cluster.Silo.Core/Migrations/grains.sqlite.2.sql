@@ -1,4 +1,4 @@
--- Format 2: rows name their owner (see GrainRows). Silos of format 1 work on beside it: they name the columns that they know.
+-- Format 2: rows name their owner (see GrainRows).
 ALTER TABLE OrleansStorage ADD COLUMN Owner TEXT NULL;
 
 CREATE UNIQUE INDEX OrleansStorage_Owner ON OrleansStorage (GrainIdHash, GrainTypeHash, Owner, GrainTypeString, ServiceId) WHERE Owner <> '';

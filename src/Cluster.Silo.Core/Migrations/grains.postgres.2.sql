@@ -1,4 +1,4 @@
--- Format 2: rows name their owner (see GrainRows). Silos of format 1 work on beside it: they name the columns that they know.
+-- Format 2: rows name their owner (see GrainRows).
 ALTER TABLE OrleansStorage ADD COLUMN Owner text NULL;
 
 -- A hash of the owner, since PostgreSQL limits the length of what an index keeps.

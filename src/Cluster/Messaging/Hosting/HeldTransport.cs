@@ -1,14 +1,15 @@
 using System.Buffers;
 using System.IO.Pipelines;
 
-namespace Cluster.Silo.Membership;
+namespace Cluster.Messaging.Hosting;
 
-/// <summary>A connection that holds back the preambles of both silos until <paramref name="check"/> has passed.</summary>
-/// <remarks>
-/// Only the length of our preamble is sent immediately. A silo with TLS sends nothing until the first bytes show whether the connection is
-/// encrypted, so both silos would otherwise wait.
-/// </remarks>
-internal sealed class HeldTransport(IDuplexPipe transport, Task check) : PipeWriter, IDuplexPipe
+/// <summary>A connection whose input Orleans gets only once <paramref name="check"/> has passed.</summary>
+/// <param name="transport">The connection.</param>
+/// <param name="check">Examines the other side's preamble.</param>
+/// <param name="sendPreamble">Writes our own preamble, which it receives with its length.</param>
+internal sealed class HeldTransport(
+    IDuplexPipe transport, Task check, Func<PipeWriter, ReadOnlyMemory<byte>, CancellationToken, ValueTask<FlushResult>> sendPreamble)
+    : PipeWriter, IDuplexPipe
 {
     private readonly PipeWriter _output = transport.Output;
 
@@ -27,22 +28,19 @@ internal sealed class HeldTransport(IDuplexPipe transport, Task check) : PipeWri
 
     public override void Advance(int bytes) => Target.Advance(bytes);
 
-    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
-        _preamble is null ? _output.FlushAsync(cancellationToken) : SendPreambleAsync(_preamble.WrittenMemory, cancellationToken);
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+    {
+        if (_preamble is not { } preamble)
+            return _output.FlushAsync(cancellationToken);
+        _preamble = null;
+        return sendPreamble(_output, preamble.WrittenMemory, cancellationToken);
+    }
 
     public override void CancelPendingFlush() => _output.CancelPendingFlush();
 
     public override void Complete(Exception? exception = null) => _output.Complete(exception);
 
     public override ValueTask CompleteAsync(Exception? exception = null) => _output.CompleteAsync(exception);
-
-    private async ValueTask<FlushResult> SendPreambleAsync(ReadOnlyMemory<byte> preamble, CancellationToken cancellationToken)
-    {
-        _preamble = null;
-        await _output.WriteAsync(preamble[..sizeof(int)], cancellationToken).ConfigureAwait(false);
-        await check.ConfigureAwait(false);
-        return await _output.WriteAsync(preamble[sizeof(int)..], cancellationToken).ConfigureAwait(false);
-    }
 
     private sealed class Reader(PipeReader input, Task check) : PipeReader
     {

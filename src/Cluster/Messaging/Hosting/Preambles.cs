@@ -1,0 +1,45 @@
+using System.Buffers;
+using Microsoft.AspNetCore.Connections;
+
+namespace Cluster.Messaging.Hosting;
+
+/// <summary>Each side of an Orleans connection first sends a preamble: a length of four bytes, and then that many bytes.</summary>
+internal static class Preambles
+{
+    /// <summary>Orleans' own limit.</summary>
+    private const int MaxBytes = 1024;
+
+    /// <summary>Returns the other side's preamble without its length, and leaves the bytes for Orleans.</summary>
+    public static async Task<byte[]> PeekAsync(ConnectionContext connection)
+    {
+        var input = connection.Transport.Input;
+        while (true)
+        {
+            var read = await input.ReadAsync().ConfigureAwait(false);
+            var isWhole = false;
+            try
+            {
+                isWhole = TryRead(read.Buffer, connection, out var preamble);
+                if (isWhole)
+                    return preamble.ToArray();
+                if (read.IsCanceled || read.IsCompleted)
+                    throw new ConnectionAbortedException("The connection was closed before the other side identified itself.");
+            }
+            finally
+            {
+                input.AdvanceTo(read.Buffer.Start, isWhole ? read.Buffer.Start : read.Buffer.End);
+            }
+        }
+    }
+
+    private static bool TryRead(ReadOnlySequence<byte> bytes, ConnectionContext connection, out ReadOnlySequence<byte> preamble)
+    {
+        preamble = default;
+        var reader = new SequenceReader<byte>(bytes);
+        if (!reader.TryReadLittleEndian(out int length))
+            return false;
+        if (length is < 0 or > MaxBytes)
+            throw new ConnectionAbortedException($"{connection.RemoteEndPoint} does not speak Orleans' protocol.");
+        return reader.TryReadExact(length, out preamble);
+    }
+}
