@@ -151,17 +151,6 @@ build() {
   UseSharedCompilation=true dotnet build .ci/All.slnx --no-restore -warnaserror
 }
 
-# Builds the silo of a release, and today's programs for that release, in $results/COMMIT.
-build_release() { # COMMIT PROGRAM PROJECT...
-  local folder="$results/$1" project
-  mkdir "$folder"
-  git archive "$1" | tar -x -C "$folder"
-  git archive HEAD "$2" | tar -x -C "$folder" --exclude packages.lock.json
-  for project in src/Cluster.Node "${@:2}"; do
-    CI=false dotnet build "$folder/$project" -v:q -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
-  done
-}
-
 precompile() {
   dotnet build-server shutdown --vbcscompiler
   .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."

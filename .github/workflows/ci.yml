@@ -30,8 +30,6 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The test of a rolling upgrade builds the last release.
-          fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
@@ -44,8 +42,6 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - name: Build and test
-        env:
-          CLUSTER_FORBIDDEN_SKIPS: CLUSTER_FOURTH_RELEASE
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           .ci/run

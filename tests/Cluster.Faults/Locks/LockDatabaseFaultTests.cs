@@ -82,40 +82,6 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
         await AllGrantedAsync(run, "a second silo was ready again");
     });
 
-    /// <summary>Upgrades the silos one by one, then adds an old silo and lets it take over shards.</summary>
-    [Theory]
-    [InlineData("CLUSTER_FIRST_RELEASE")]
-    [InlineData("CLUSTER_SECOND_RELEASE")]
-    public async Task Locks_OnSilosOfAnEarlierRelease_WorkBesideNewOnes(string variable)
-    {
-        var release = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(release is null, $"It needs a build of that release in {variable}, as .ci/full makes it.");
-        var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
-        await using var cluster = NodeCluster.Embedded().Running(old);
-        await cluster.StartAsync("silo-1");
-        await Task.WhenAll(cluster.StartAsync("silo-2"), cluster.StartAsync("silo-3"));
-
-        await LockFaultTests.RunAsync(cluster, "locks-upgrade", output, async run =>
-        {
-            cluster.Running(NodeProcess.NodeAssembly());
-            foreach (var name in ThreeSilos.Names)
-            {
-                Assert.DoesNotContain(cluster.Nodes, silo => silo.Log.Contains(InRegisters, StringComparison.Ordinal));
-                await cluster.Node(name).StopAsync();
-                await AllGrantedAsync(run, $"the old {name} had stopped");
-                if (name == "silo-3")
-                    await SaidAsync(cluster, InRegisters);
-                await cluster.StartAsync(name);
-            }
-
-            await cluster.Running(old).StartAsync("silo-4");
-            cluster.Node("silo-1").Kill();
-            await AllGrantedAsync(run, "an old silo had joined and a new one was killed");
-            Assert.Contains("is active here in epoch", cluster.Node("silo-4").Log, StringComparison.Ordinal);
-            cluster.Running(NodeProcess.NodeAssembly());
-        });
-    }
-
     private static Task SaidAsync(NodeCluster cluster, string words) =>
         Eventually.TrueAsync(() => cluster.Nodes.Any(silo => silo.Log.Contains(words, StringComparison.Ordinal)), $"a silo says: {words}");
 

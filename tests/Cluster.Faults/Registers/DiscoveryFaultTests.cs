@@ -96,38 +96,6 @@ public sealed class DiscoveryFaultTests(ThreeSilos silos, ITestOutputHelper outp
         await view.BecomesAsync(new() { ["apart/new"] = 1 });
     }
 
-    [Fact]
-    public async Task SiloOfTheSecondRelease_ServesLeases_AndAWatchIsRefusedUntilAMajorityIsNew()
-    {
-        var release = Environment.GetEnvironmentVariable("CLUSTER_SECOND_RELEASE");
-        Assert.SkipWhen(release is null, "It needs a build of the second release in CLUSTER_SECOND_RELEASE, as .ci/full makes it.");
-        var oldNode = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
-        await using var cluster = NodeCluster.Embedded().Running(oldNode);
-        await cluster.StartAsync("silo-1");
-        var registers = (await cluster.ConnectAsync()).Registers;
-        await using var lease = registers.CreateLease(TimeSpan.FromMinutes(10));
-        await SurelyAsync(() => lease.WriteAsync("mixed/leased", 1, Token));
-        var register = registers.Get<int>("mixed/compared");
-        var watch = registers.WatchPrefixAsync<int>("mixed/", cancellationToken: Token);
-        var written = await register.WriteAsync(1, cancellationToken: Token);
-
-        Assert.False((await register.CompareAndDeleteAsync(RegisterVersion.None, Token)).Succeeded);
-        Assert.True((await register.CompareAndDeleteAsync(written.Version, Token)).Succeeded);
-        var refused = await Assert.ThrowsAsync<QuorumUnreachableException>(async () => await watch.FirstAsync(Token));
-        output.WriteLine(refused.Message);
-        Assert.Contains("0.2.0 or earlier", refused.Message, StringComparison.Ordinal);
-
-        // A watch that waits for long pins many keys to the old silo's gateway. Later watches must get past them.
-        await Task.WhenAll(Enumerable.Range(0, 200).Select(key => registers.InspectorOn(key).StatisticsAsync()));
-        cluster.Running(NodeProcess.NodeAssembly());
-        await Task.WhenAll(cluster.StartAsync("silo-2"), cluster.StartAsync("silo-3"));
-        await SurelyAsync(async () => await watch.FirstAsync(change => change.Kind == PrefixEventKind.Listed, Token));
-        await using var view = new PrefixView(registers, "mixed/");
-        await view.BecomesAsync(new() { ["mixed/leased"] = 1 });
-        await lease.DisposeAsync();
-        await view.BecomesAsync([]);
-    }
-
     private static Task SurelyAsync(Func<Task> change) => Eventually.TrueAsync(
         async () =>
         {

@@ -5,14 +5,16 @@ using Cluster.Backup;
 using Cluster.Programs.Cli;
 using Cluster.Sagas;
 using Cluster.TestKit.Silos;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Hosting;
+using Orleans.Runtime;
 
 namespace Cluster.Programs.Released;
 
-/// <summary>Tests compatibility with earlier releases: their programs still work, and their stored data is still readable.</summary>
+/// <summary>What each release stored still opens, and a program that follows the docs of the last release still works.</summary>
 public sealed class ReleasedProgramTests
 {
     private static readonly string Program = NodeAssembly.Of("tests", "Cluster.Released");
-    private static readonly string SecondProgram = NodeAssembly.Of("tests", "Cluster.Released2");
 
     /// <summary>Makes the silos load the program's sagas.</summary>
     private static readonly Dictionary<string, string> Settings = new()
@@ -20,114 +22,46 @@ public sealed class ReleasedProgramTests
         ["Cluster__Sagas__Assemblies__0"] = Path.Combine(Path.GetDirectoryName(Program)!, "Trips.dll"),
     };
 
+    public static TheoryData<string> Folders => ["0.1.0", "0.2.0", "0.2.0-windows", "0.3.0", "0.4.0", "0.5.0"];
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task DataFolder_WrittenByTheFirstRelease_HasEverythingStillAfterARestart()
+    [LongestTheory]
+    [MemberData(nameof(Folders))]
+    public async Task DataFolder_OfARelease_HasEverything_AndItsWorkContinues(string release)
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack("format1.tar.gz"));
-        Assert.True(File.Exists(Path.Combine(silos.Folder, "storage-format")));
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack(release));
 
-        await RunAsync(silos, "check");
-        await FindSagaAsync(silos);
-        await silos.RestartAllAsync(TestContext.Current.CancellationToken);
-        await RunAsync(silos, "check");
+        await RunAsync(silos, release);
     }
 
-    [Fact]
-    public async Task Program_WrittenForTheFirstRelease_StoresAndFindsEverything()
-    {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, TestContext.Current.CancellationToken, Settings);
-
-        await RunAsync(silos, "fill");
-    }
-
-    [Fact]
-    public async Task SilosAndClients_OfTheFirstRelease_WorkBesideNewOnes()
-    {
-        var (release, token) = (Environment.GetEnvironmentVariable("CLUSTER_FIRST_RELEASE"), TestContext.Current.CancellationToken);
-        Assert.SkipWhen(release is null, "It needs a build of the first release in CLUSTER_FIRST_RELEASE, as .ci/full makes it.");
-        var program = Path.Combine(release, "tests/Cluster.Released/bin/Debug/net10.0");
-        await using var silos = await SiloProcesses.StartAsync(
-            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"),
-            1,
-            token,
-            new Dictionary<string, string> { ["Cluster__Sagas__Assemblies__0"] = Path.Combine(program, "Trips.dll") });
-        await silos.AddAsync(2, token, NodeAssembly.Path);
-
-        await RunAsync(silos, "fill", Path.Combine(program, "Cluster.Released.dll"));
-        await RunAsync(silos, "check");
-
-        // Enough calls to request a link from every silo.
-        var cluster = await silos.ConnectAsync(token);
-        for (var number = 0; number < 1000; number++)
-        {
-            await using var held = await cluster.Locks.AcquireAsync($"beside/{number % 50}", token);
-            var register = cluster.Registers.Get<int>(held.Name);
-            Assert.Equal(number / 50, (await register.ReadAsync(cancellationToken: token)).Value);
-            await register.WriteAsync((number / 50) + 1, cancellationToken: token);
-        }
-    }
-
-    /// <summary>The folder has a running stream with the assembly that it was started with, a stopped one, views and models.</summary>
-    [Fact]
-    public async Task DataFolder_WrittenByTheSecondRelease_HasItsStreamsViewsAndModels()
-    {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, fill: Unpack("format2.tar.gz"));
-
-        await RunAsync(silos, "check", SecondProgram);
-    }
-
-    [LongFact]
-    public async Task Streams_ThatTheSecondReleaseLeftWithOpenWindows_GoOn_AndTheirGroupsOfGroupsAreCorrected()
-    {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token, fill: Unpack("format2-streams.tar.gz"));
-
-        await RunAsync(silos, "check-streams", SecondProgram);
-    }
-
-    [LongFact]
-    public async Task Program_WrittenForTheSecondRelease_StoresAndFindsEverything()
-    {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token);
-        File.Copy(SecondProgram, Path.Combine(silos.JobAssemblies, Path.GetFileName(SecondProgram)));
-
-        await RunAsync(silos, "fill", SecondProgram);
-        await silos.RestartAllAsync(Token);
-        await RunAsync(silos, "check", SecondProgram);
-    }
-
-    [Fact]
-    public async Task Client_OfTheSecondRelease_WorksWithNewSilos()
-    {
-        var release = Environment.GetEnvironmentVariable("CLUSTER_SECOND_RELEASE");
-        Assert.SkipWhen(release is null, "It needs a build of the second release in CLUSTER_SECOND_RELEASE, as .ci/full makes it.");
-        var program = Path.Combine(release, "tests/Cluster.Released2/bin/Debug/net10.0/Cluster.Released2.dll");
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 2, Token);
-        File.Copy(program, Path.Combine(silos.JobAssemblies, Path.GetFileName(program)));
-
-        await RunAsync(silos, "fill", program);
-        await RunAsync(silos, "check", program);
-    }
-
-    /// <summary>The folder has a table, a SQL stream, keyed state in uploaded code, a model and a waiting saga.</summary>
+    /// <summary>The silos die when the first has recorded the format, and again once they store records in new forms.</summary>
     [Theory]
-    [InlineData("format3.tar.gz", "Cluster.Released3")]
-    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4")]
-    public async Task DataFolder_OfTheThirdFormat_HasEverything_AndItsWorkContinues(string data, string program)
+    [MemberData(nameof(Folders))]
+    public async Task DataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything(string release)
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack(data));
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 0, Token, Settings, Unpack(release));
+        var format = Path.Combine(silos.Folder, "storage-format");
+        var starting = silos.AddAsync(3, Token);
+        await Eventually.TrueAsync(() => File.Exists(format) && File.ReadAllText(format) == "4\n", "a silo has recorded the format");
+        foreach (var silo in silos.Silos)
+            silo.Kill();
+        await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
+        await silos.RestartAllAsync(Token);
+        await silos.RestartAllAsync(Token);
+
+        await RunAsync(silos, release);
     }
 
     [LongTheory]
-    [InlineData("format3.tar.gz", "Cluster.Released3", "the files of all tables and stores")]
-    [InlineData("format3-0.4.0.tar.gz", "Cluster.Released4", "the files of the store main")]
-    public async Task Backup_WrittenByARelease_RestoresIntoAFreshClusterWithItsStore(string data, string program, string omitted)
+    [InlineData("0.3.0", "the files of all tables and stores")]
+    [InlineData("0.4.0", "the files of the store main")]
+    [InlineData("0.5.0", "the files of the store main")]
+    public async Task Backup_WrittenByARelease_RestoresIntoAFreshClusterWithItsStore(string release, string omitted)
     {
         using var old = new TemporaryFolder();
-        Unpack(data)(old.Path);
+        Unpack(release)(old.Path);
         await using var silos = await SiloProcesses.StartAsync(
             NodeAssembly.Path, 1, Token, Settings, folder => Directory.Move(old.File("files"), Path.Combine(folder, "files")));
         Assert.Contains(omitted, (await ClusterBackups.VerifyAsync(old.File("shop.backup"), Token)).Omitted);
@@ -138,39 +72,33 @@ public sealed class ReleasedProgramTests
         var backups = (await silos.ConnectAsync(Token)).Backups;
         await Eventually.TrueAsync(async () => (await backups.GetStatusAsync(restore, Token)).Stage == RestoreStage.Done, "it is restored");
 
-        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
+        await RunAsync(silos, release);
     }
 
-    [LongestTheory]
-    [InlineData("Cluster.Released3")]
-    [InlineData("Cluster.Released4")]
-    public async Task Program_WrittenForALaterRelease_StoresAndFindsEverything(string program)
+    [LongFact]
+    public async Task Program_WrittenForTheLastRelease_StoresAndFindsEverything()
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token, Settings);
 
-        await RunAsync(silos, "fill", NodeAssembly.Of("tests", program));
+        await RunAsync(silos, "fill");
         await silos.RestartAllAsync(Token);
-        await RunAsync(silos, "check", NodeAssembly.Of("tests", program));
+        await RunAsync(silos, "0.5.0");
     }
 
-    [Theory]
-    [InlineData("CLUSTER_THIRD_RELEASE", "Cluster.Released3")]
-    [InlineData("CLUSTER_FOURTH_RELEASE", "Cluster.Released4")]
-    public async Task SilosAndClients_OfALaterRelease_WorkBesideNewOnes(string variable, string name)
+    /// <summary>When it connects, a client of 0.5.0 or earlier does not differ from a plain Orleans client.</summary>
+    [LongFact]
+    public async Task Client_ThatStatesNoProtocol_CannotConnect_AndTheSiloSaysWhy()
     {
-        var release = Environment.GetEnvironmentVariable(variable);
-        Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
-        var program = Path.Combine(release, "tests", name, "bin/Debug/net10.0");
-        await using var silos = await SiloProcesses.StartAsync(
-            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"),
-            1,
-            Token,
-            new Dictionary<string, string> { ["Cluster__Sagas__Assemblies__0"] = Path.Combine(program, "Trips.dll") });
-        await RunAsync(silos, "fill", Path.Combine(program, $"{name}.dll"));
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddInMemoryCollection(
+            silos.Settings.Where(setting => setting.Key.Split(':') is not [_, "GrainStorage" or "Reminders", ..]));
+        builder.UseOrleansClient(client => client.UseConnectionRetryFilter((_, _) => Task.FromResult(false)));
+        using var host = builder.Build();
 
-        await silos.AddAsync(2, Token, NodeAssembly.Path);
+        await Assert.ThrowsAsync<SiloUnavailableException>(() => host.StartAsync(Token));
 
-        await RunAsync(silos, "check", Path.Combine(program, $"{name}.dll"));
+        await Eventually.TrueAsync(() => silos.Silos[0].Output.Contains("states no protocol", StringComparison.Ordinal), "it is logged");
     }
 
     [Fact]
@@ -185,9 +113,10 @@ public sealed class ReleasedProgramTests
         Assert.DoesNotContain("Unhandled exception", ended.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The saga was stored without a history, so its history is derived from its steps.</summary>
-    private static async Task FindSagaAsync(SiloProcesses silos)
+    [LongFact]
+    public async Task Saga_ThatTheFirstReleaseStoredWithoutAHistory_HasOneDerivedFromItsSteps()
     {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack("0.1.0"));
         var cluster = await silos.ConnectAsync(TestContext.Current.CancellationToken);
         var saga = cluster.Sagas.Get("released-saga");
 
@@ -202,16 +131,16 @@ public sealed class ReleasedProgramTests
     }
 
     /// <summary>Extracts a data folder that three silos of a release wrote with the embedded database.</summary>
-    private static Action<string> Unpack(string name) => folder =>
+    private static Action<string> Unpack(string release) => folder =>
     {
-        using var file = File.OpenRead(Path.Combine(ClusterCommand.Repository, "tests", "data", "released", name));
+        using var file = File.OpenRead(Path.Combine(ClusterCommand.Repository, "tests", "data", "released", $"{release}.tar.gz"));
         using var archive = new GZipStream(file, CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, folder, overwriteFiles: false);
     };
 
-    private static async Task RunAsync(SiloProcesses silos, string command, string? assembly = null)
+    private static async Task RunAsync(SiloProcesses silos, string command)
     {
-        var start = new ProcessStartInfo("dotnet", [assembly ?? Program, command])
+        var start = new ProcessStartInfo("dotnet", [Program, command])
         {
             WorkingDirectory = silos.Folder,
             RedirectStandardOutput = true,

@@ -103,45 +103,4 @@ public sealed class DatabaseStreamFaultTests
                 await (i % 10 == 5 ? shop.MigrateAsync() : shop.WriteAsync());
         }
     }
-
-    [LongestFact]
-    public async Task Copies_OfTheFourthRelease_WorkBesideNewOnes()
-    {
-        var release = Environment.GetEnvironmentVariable("CLUSTER_FOURTH_RELEASE");
-        Assert.SkipWhen(release is null, "It needs a build of the fourth release in CLUSTER_FOURTH_RELEASE, as .ci/full makes it.");
-        await using var server = await PostgresServer.TryStartAsync("wal_level=logical");
-        Assert.SkipWhen(server is null, PostgresServer.WhyNot);
-        var database = $"{server.ConnectionString};Database=postgres;Pooling=false";
-        await MigratingShop.ReadSourceAsync(database, """
-            CREATE TABLE staff (id int PRIMARY KEY, password text, pay numeric(6, 2)); CREATE TABLE actor (id int PRIMARY KEY);
-            INSERT INTO staff SELECT i, 'secret', i FROM generate_series(1, 1000) i; INSERT INTO actor SELECT generate_series(1, 1000)
-            """);
-        await using var silos = await SiloProcesses.StartShippedAsync(
-            Token, new Dictionary<string, string> { ["ConnectionStrings__shop"] = database }, 1,
-            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"));
-        var cluster = await silos.ConnectAsync(Token);
-        await cluster.Sql.ExecuteAsync(
-            SqlQuery.FromText("CREATE STREAM copies MIRROR follow_postgres('shop', 'staff'), follow_postgres('shop', 'actor')"), Token);
-        await FollowAsync("DELETE FROM actor WHERE id = 1");
-        await FollowAsync("ALTER TABLE staff ADD size int DEFAULT 3");
-        await silos.AddAsync(3, Token, NodeAssembly.Path);
-        await FollowAsync("DELETE FROM actor WHERE id = 2");
-
-        cluster = await silos.ConnectAsync(Token);
-        silos.Silos[0].Kill();
-        await FollowAsync("UPDATE staff SET pay = 0 WHERE id = 1; DELETE FROM actor WHERE id = 3");
-        await FollowAsync("ALTER TABLE staff DROP password; DELETE FROM staff WHERE id = 2");
-
-        Assert.InRange((await cluster.Streams.Get("copies").GetStatusAsync(Token)).Events, 2000, 2999);
-
-        async Task FollowAsync(string change)
-        {
-            await MigratingShop.ReadSourceAsync(database, change);
-            foreach (var table in (string[])["staff", "actor"])
-            {
-                var rows = await MigratingShop.ReadSourceAsync(database, $"TABLE {table}");
-                await Eventually.GivesAsync(() => MigratingShop.ReadCopyAsync(cluster.Sql, table), copy => copy == (rows, ""));
-            }
-        }
-    }
 }

@@ -91,40 +91,6 @@ public sealed class SqlStreamFaultTests : IDisposable
         }
     }
 
-    [Fact(Timeout = 600_000)]
-    public async Task SilosOfTheThirdRelease_WithALargeState_WorkBesideNewOnes()
-    {
-        var release = Environment.GetEnvironmentVariable("CLUSTER_THIRD_RELEASE");
-        Assert.SkipWhen(release is null, "It needs a build of the third release in CLUSTER_THIRD_RELEASE, as .ci/full makes it.");
-        await using var silos = await SiloProcesses.StartAsync(
-            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"), 1, Ended);
-        var (cluster, random) = (await silos.ConnectAsync(Ended), new Random(1));
-        var query = $"SELECT {LongKey} AS key, count(*) AS n FROM follow('{_folder.File("in-*.jsonl")}', {Columns}) GROUP BY 1";
-        Grow(random, 1);
-        await cluster.Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM s AS {query}"), Ended);
-        await GrowAndCheckAsync();
-
-        await silos.AddAsync(2, Ended, NodeAssembly.Path);
-        cluster = await silos.ConnectAsync(Ended);
-        await GrowAndCheckAsync();
-        silos.Silos[0].Kill();
-        await GrowAndCheckAsync();
-
-        // The state is spread now, so an old silo must not continue the stream.
-        await silos.ReplaceDeadAsync(Ended);
-        var failed = await Eventually.GivesAsync(() => cluster.Streams.Get("s").GetStatusAsync(Ended), s => s.State == StreamState.Failed);
-        Assert.Contains("Upgrade all silos", failed.Problem);
-
-        async Task GrowAndCheckAsync()
-        {
-            Grow(random, 3000);
-            await ReadAsync(cluster, _events);
-            var rows = await cluster.Streams.ReadViewAsync<JsonElement>("s", Ended);
-            Assert.Distinct(rows.Select(row => row.GetProperty("key").GetString()));
-            Assert.Equal(_events, rows.Sum(row => row.GetProperty("n").GetInt32()));
-        }
-    }
-
     private static Task<IReadOnlyList<StreamStatus>> ReadAsync(ClusterClient cluster, int events) => Eventually.GivesAsync(
         () => cluster.Streams.ListAsync(Ended),
         streams => streams.All(status => status.State == StreamState.Running

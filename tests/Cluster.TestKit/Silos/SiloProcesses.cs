@@ -74,8 +74,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
 
     /// <summary>Starts silos for a fault test: in the <see cref="ShippedConfiguration"/>, under <see cref="SiloChecks"/>.</summary>
     public static async Task<SiloProcesses> StartShippedAsync(
-        CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null, int count = 3,
-        string? nodeAssembly = null)
+        CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null, int count = 3)
     {
         var shipped = await ShippedConfiguration.StartAsync();
         var silos = new SiloProcesses(NodeAssembly.Path, settings ?? new Dictionary<string, string>());
@@ -89,7 +88,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         silos._environment["Cluster__Registers__Folder"] = Path.Combine(silos.Folder, "registers");
         try
         {
-            await silos.AddAsync(count, cancellationToken, nodeAssembly);
+            await silos.AddAsync(count, cancellationToken);
             return silos;
         }
         catch
@@ -103,11 +102,11 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public void Verify() => _checks?.Verify();
 
     /// <summary>Starts more silos and returns once they are ready.</summary>
-    public async Task AddAsync(int count, CancellationToken cancellationToken, string? nodeAssembly = null)
+    public async Task AddAsync(int count, CancellationToken cancellationToken)
     {
         _environment["Orleans__ClusterId"] = _clusterId;
         var added = Enumerable.Range(0, count)
-            .Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment, _checks)).ToList();
+            .Select(_ => SiloProcess.Start(_nodeAssembly, $"silo-{++_started}", _environment, _checks)).ToList();
         _silos.AddRange(added);
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }

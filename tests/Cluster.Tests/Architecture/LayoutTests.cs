@@ -19,12 +19,10 @@ public sealed class LayoutTests
         Files.Where(file => Path.GetExtension(file) is ".cs" or ".razor").CountBy(file => Relative(Path.GetDirectoryName(file)!)),
         folder => folder.Value > MaxFiles);
 
-    // The programs of the releases are kept exactly as they were written.
     [Fact]
     public void Lines_HaveAtMost140Columns() => Assert.Empty(
         from file in Files
         where Path.GetExtension(file) is ".cs" or ".razor"
-        where !Relative(file).StartsWith("tests/Cluster.Released", StringComparison.Ordinal)
         from line in File.ReadLines(file).Index()
         where line.Item.Length > MaxColumns
         select $"{Relative(file)}:{line.Index + 1}");

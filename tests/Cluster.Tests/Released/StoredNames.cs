@@ -9,12 +9,20 @@ using static Cluster.TestKit.ReleasedNames;
 
 namespace Cluster.Tests.Released;
 
-/// <summary>The internal names that silos of different versions exchange or find in storage, one a line.</summary>
-internal static class WireNames
+/// <summary>The internal names that silos find in storage, one a line.</summary>
+internal static class StoredNames
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly Type[] Types = [.. SiloAssemblies.WithClient.SelectMany(assembly => assembly.GetTypes())];
+
+    /// <summary>The internal types that are stored in Orleans' binary format: as grain states, in registers and in outboxes.</summary>
+    private static readonly string[] Roots =
+    [
+        "Cluster.Data.StoredDocument", "Cluster.Data.StoredPiece", "Cluster.Learning.StoredPiece", "Cluster.Streams.StoredContent",
+        "Cluster.Silo.Scaling.ScalingState", "Cluster.Silo.Schedules.ScheduleRecord", "Cluster.Sagas.SagaRecord", "Cluster.Sagas.SagaPage",
+        "Cluster.Sagas.ChildReport", "Cluster.Sagas.CommittedStart", "Cluster.Transactions.OutgoingMessage", "Cluster.Locks.FencedValue`1",
+    ];
 
     public static IEnumerable<Type> GrainClasses => Types.Where(type =>
         type is { IsClass: true, IsAbstract: false } && type.IsAssignableTo(typeof(IGrain))
@@ -24,27 +32,35 @@ internal static class WireNames
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var grains = new GrainTypeResolver([new AttributeGrainTypeProvider(services)], services.GetRequiredService<TypeConverter>());
-        var interfaces = Types.Where(type => type.IsInterface && type.IsAssignableTo(typeof(IAddressable))).ToList();
         return
         [
             .. GrainClasses.Select(type => Line("grain", grains.GetGrainType(type).ToString()!)),
-            .. interfaces.Select(type => Line("interface", Name(type))),
-            .. Types.SelectMany(Calls),
-            .. Types.Where(type => type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false))
-                .SelectMany(type => Fields(type).Prepend("exists").Select(field => Line($"type {Name(type)}", field))),
+            .. StoredTypes().SelectMany(type => Fields(type).Prepend("exists").Select(field => Line($"type {Name(type)}", field))),
             .. StreamNames.All.Operators.Keys.Select(name => Line("plan operator", name)),
             .. StreamNames.All.Types.Keys.Select(name => Line("plan type", name)),
         ];
     }
 
-    /// <summary>Orleans generates a class for each method. Its alias ends in the method's alias, or in a hash of the signature.</summary>
-    private static IEnumerable<string> Calls(Type generated) => generated.GetCustomAttributes<CompoundTypeAliasAttribute>().Select(alias =>
+    /// <summary>The roots, the public types that users may keep in their own states, and the types of their fields.</summary>
+    private static HashSet<Type> StoredTypes()
     {
-        var arguments = generated.GetFields(Declared).Where(field => field.Name.StartsWith("arg", StringComparison.Ordinal))
-            .OrderBy(field => field.MetadataToken).Select(field => Name(field.FieldType));
-        var parts = alias.Components.Skip(2).Select(part => part is Type type ? Name(type) : part);
-        return Line("call", $"{string.Join(' ', parts)}({string.Join(", ", arguments)})");
-    });
+        var serialized = Types.Where(type => type.IsDefined(typeof(GenerateSerializerAttribute), inherit: false)).ToHashSet();
+        Assert.Empty(Roots.Except(serialized.Select(Name)));
+        HashSet<Type> found = [];
+        foreach (var type in serialized.Where(type => type.IsVisible || Roots.Contains(Name(type))))
+            Add(type);
+        return found;
+
+        void Add(Type type)
+        {
+            var definition = type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : type;
+            IEnumerable<Type> parts = type.HasElementType ? [type.GetElementType()!] : type.GenericTypeArguments;
+            if (serialized.Contains(definition) && found.Add(definition))
+                parts = parts.Concat(definition.GetFields(Declared).Select(field => field.FieldType));
+            foreach (var part in parts)
+                Add(part);
+        }
+    }
 
     private static IEnumerable<string> Fields(Type type)
     {
