@@ -1,33 +1,29 @@
 using System.CommandLine;
-using System.Reflection;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>More clusters for the same client: with another setting, or with the silos of another version.</summary>
+/// <summary>More clusters for the same client, each with another setting.</summary>
 internal sealed class BesideClusters : IAsyncDisposable
 {
     public List<(string Name, SiloProcesses Silos, ClusterClient Client)> All { get; } = [];
 
     public static Option<string[]> CreateOption() => new("--beside")
     {
-        Description = "Also measure silos with a variable, such as Cluster__Silo__Links=false, or another version's Cluster.Node.dll.",
+        Description = "Also measure silos with a variable, such as Cluster__Silo__Links=false.",
         AllowMultipleArgumentsPerToken = true,
         DefaultValueFactory = _ => [],
     };
-
-    public static string NameOf(string program) =>
-        program == NodeAssembly.Path ? "Cluster" : $"silos of {AssemblyName.GetAssemblyName(program).Version!.ToString(3)}";
 
     public async Task StartAsync(string[] choices, int count, CancellationToken cancellationToken)
     {
         foreach (var choice in choices)
         {
-            var (name, program, settings) = choice.Split('=', 2) is [var variable, var value]
-                ? (choice.Split("__")[^1], NodeAssembly.Path, new Dictionary<string, string> { [variable] = value })
-                : (NameOf(choice), Path.GetFullPath(choice), []);
-            var silos = await SiloProcesses.StartAsync(program, count, cancellationToken, settings);
-            All.Add((name, silos, await silos.ConnectAsync(cancellationToken)));
+            var settings = choice.Split('=', 2) is [var variable, var value]
+                ? new Dictionary<string, string> { [variable] = value }
+                : throw new ArgumentException($"--beside takes NAME=VALUE, and got '{choice}'.", nameof(choices));
+            var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, count, cancellationToken, settings);
+            All.Add((choice.Split("__")[^1], silos, await silos.ConnectAsync(cancellationToken)));
         }
     }
 

@@ -3,8 +3,6 @@ namespace Cluster.Benchmarks.Page;
 /// <summary>The tables of the performance page. <c>benchmarks/measure</c> prepares what their commands need in <c>artifacts</c>.</summary>
 internal static class PageTables
 {
-    private const string Third = "artifacts/0.3.0/Cluster.Node.dll";
-    private const string Fourth = "artifacts/0.4.0/Cluster.Node.dll";
     private const string Transfers = "transactions --seconds 1 --warm-up 12";
 
     public static PageTable[] All { get; } =
@@ -14,8 +12,8 @@ internal static class PageTables
             "registers --settle 25 --warm-up 2 --only strong \"eventual read\" \"in-silo weak\""),
         new("many-registers", "", ["time", "overhead", "disk"], "register-size") { Workloads = "^(?!with)" },
         new("variants", "a second", ["rate"],
-            $"locks --only own alone --peers none --beside {Fourth} {Third} --tls artifacts/certificates",
-            $"registers --settle 25 --warm-up 2 --only strong --peers none --beside {Fourth} {Third} Cluster__Silo__Links=false")
+            "locks --only own alone --peers none --tls artifacts/certificates",
+            "registers --settle 25 --warm-up 2 --only strong --peers none --beside Cluster__Silo__Links=false")
         { Layout = PageLayout.Variants },
         new("transfers", "a second", ["rate"],
             $"{Transfers} --only uniform --peers memory,twophase",

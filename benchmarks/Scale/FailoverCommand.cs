@@ -20,55 +20,32 @@ internal static class FailoverCommand
     public static Command Create()
     {
         var count = new Option<int>("--silos") { Description = "The size of the cluster.", DefaultValueFactory = _ => 6 };
-        var beside = new Option<string[]>("--beside") { Description = "The silo program of another version, for a second cluster." };
-        var command = new Command("failover", "How long writes and locks wait after a silo is killed.") { count, beside };
-        command.SetAction((arguments, token) =>
-            RunAsync([NodeAssembly.Path, .. arguments.GetValue(beside)!.Select(Path.GetFullPath)], arguments.GetValue(count), token));
+        var command = new Command("failover", "How long writes and locks wait after a silo is killed.") { count };
+        command.SetAction((arguments, token) => RunAsync(arguments.GetValue(count), token));
         return command;
     }
 
-    private static async Task RunAsync(string[] programs, int count, CancellationToken cancellationToken)
+    private static async Task RunAsync(int count, CancellationToken cancellationToken)
     {
-        List<SiloProcesses> clusters = [];
-        List<(string Program, double Writes, double Locks)> times = [];
-        try
+        List<double[]> times = [];
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, count, cancellationToken);
+        for (var run = 0; run < Runs; run++)
         {
-            foreach (var program in programs)
-                clusters.Add(await SiloProcesses.StartAsync(program, count, cancellationToken));
-            for (var run = 0; run < Runs; run++)
-            {
-                List<ClusterClient> clients = [];
-                foreach (var silos in clusters)
-                {
-                    clients.Add((await ScaleCluster.ConnectAsync(silos, cancellationToken)).Client);
-                    await UseAllShardsAsync(clients[^1], cancellationToken);
-                }
+            var client = (await ScaleCluster.ConnectAsync(silos, cancellationToken)).Client;
+            await UseAllShardsAsync(client, cancellationToken);
+            await Task.Delay(QuietAfter, cancellationToken);
 
-                await Task.Delay(QuietAfter, cancellationToken);
-                var turns = programs.Zip(clusters, clients);
-                foreach (var (program, silos, client) in run % 2 == 0 ? turns.Reverse() : turns)
-                {
-                    var victim = silos.Silos[run % count];
-                    victim.Kill();
-                    var seconds = await UseAllShardsAsync(client, cancellationToken);
-                    times.Add((program, seconds[0], seconds[1]));
-                    Console.WriteLine($"{victim.Name}: writes {seconds[0]:F2} s, locks {seconds[1]:F2} s  {program}");
-                    await silos.DisconnectAsync();
-                }
-
-                await Task.WhenAll(clusters.Select(silos => silos.RestartAsync(run % count, cancellationToken)));
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(clusters.Select(silos => silos.DisposeAsync().AsTask()));
+            var victim = silos.Silos[run % count];
+            victim.Kill();
+            var seconds = await UseAllShardsAsync(client, cancellationToken);
+            times.Add(seconds);
+            Console.WriteLine($"{victim.Name}: writes {seconds[0]:F2} s, locks {seconds[1]:F2} s");
+            await silos.DisconnectAsync();
+            await silos.RestartAsync(run % count, cancellationToken);
         }
 
-        foreach (var runs in times.GroupBy(time => time.Program))
-        {
-            Figures.Add("writes", BesideClusters.NameOf(runs.Key), ("time", "s", runs.Select(run => run.Writes)));
-            Figures.Add("locks", BesideClusters.NameOf(runs.Key), ("time", "s", runs.Select(run => run.Locks)));
-        }
+        Figures.Add("writes", "Cluster", ("time", "s", times.Select(seconds => seconds[0])));
+        Figures.Add("locks", "Cluster", ("time", "s", times.Select(seconds => seconds[1])));
     }
 
     private static Task<double[]> UseAllShardsAsync(ClusterClient cluster, CancellationToken cancellationToken) => Task.WhenAll(
