@@ -22,19 +22,9 @@ internal sealed partial class StateExport(
     {
         if (options.Value.OldStorage != OldStorageUse.Export)
             return;
-        for (var shard = 0; shard < RegisterShards.Durable;)
-        {
-            try
-            {
-                await ExportAsync(shard, stoppingToken).ConfigureAwait(false);
-                shard++;
-            }
-            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogFailed(logger, failure, RetryDelay);
-                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
-            }
-        }
+        var retry = Retry.Always(time, failure => LogFailed(logger, failure, RetryDelay)).Every(RetryDelay);
+        for (var shard = 0; shard < RegisterShards.Durable; shard++)
+            await retry.RunAsync(() => ExportAsync(shard, stoppingToken), stoppingToken).ConfigureAwait(false);
 
         LogComplete(logger, _moved);
     }

@@ -36,19 +36,15 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
             throw new ArgumentOutOfRangeException(
                 nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
         }
-        var end = host.Now + WaitTimeout;
-        while (_shard is null)
-        {
-            try
+
+        var retry = new Retry(host.Time, failure => failure is QuorumUnreachableException or InconsistentStateException);
+        _shard = await (retry.Every(Pause) with { Within = WaitTimeout }).RunAsync(
+            async () =>
             {
                 await records.PrepareAsync(Index);
-                _shard = await HostedShard.StartAsync(Index, host, new LockShardStorage(records.StoresOf(Index)), Deactivate());
-            }
-            catch (Exception failure) when (failure is QuorumUnreachableException or InconsistentStateException && host.Now < end)
-            {
-                await Task.Delay(Pause, host.Time, cancellationToken);
-            }
-        }
+                return await HostedShard.StartAsync(Index, host, new LockShardStorage(records.StoresOf(Index)), Deactivate());
+            },
+            cancellationToken);
 
         host.Add(Index, _shard);
         records.Note(Index);

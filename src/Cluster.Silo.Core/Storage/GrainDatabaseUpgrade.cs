@@ -25,24 +25,19 @@ internal sealed partial class GrainDatabaseUpgrade(
 
     private async Task UpgradeAsync(GrainDatabase database, CancellationToken cancellationToken)
     {
-        var start = time.GetTimestamp();
-        while (true)
+        var retry = new Retry(time, e => e is DbException failure && database.IsTransient(failure))
         {
-            try
-            {
-                await database.UpgradeAsync(cancellationToken);
-                LogReady(logger, database.Name, database.Kind);
-                return;
-            }
-            catch (DbException failure) when (database.IsTransient(failure) && time.GetElapsedTime(start) < RetryTimeout)
-            {
-                LogRetrying(logger, database.Name, database.Kind, failure.Message);
-                await Task.Delay(Pause, time, cancellationToken);
-            }
-            catch (DbException failure)
-            {
-                throw new ClusterException($"Grain storage '{database.Name}' ({database.Kind}) cannot be used: {failure.Message}", failure);
-            }
+            Within = RetryTimeout,
+            OnRetry = failure => LogRetrying(logger, database.Name, database.Kind, failure.Message),
+        };
+        try
+        {
+            await retry.Every(Pause).RunAsync(() => database.UpgradeAsync(cancellationToken), cancellationToken);
+            LogReady(logger, database.Name, database.Kind);
+        }
+        catch (DbException failure)
+        {
+            throw new ClusterException($"Grain storage '{database.Name}' ({database.Kind}) cannot be used: {failure.Message}", failure);
         }
     }
 

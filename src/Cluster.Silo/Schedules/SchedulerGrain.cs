@@ -66,8 +66,8 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
     [LoggerMessage(1, LogLevel.Warning, "The schedules could not be advanced; trying again.")]
     private static partial void LogStepFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(2, LogLevel.Warning, "The run {Run} was interrupted; trying again in {Delay}.")]
-    private static partial void LogInterrupted(ILogger logger, Exception exception, string run, TimeSpan delay);
+    [LoggerMessage(2, LogLevel.Warning, "The run {Run} was interrupted, and will be tried again.")]
+    private static partial void LogInterrupted(ILogger logger, Exception exception, string run);
 
     [LoggerMessage(EventId = 3, Message = "The run {Run} has ended: {State}. {Message}")]
     private static partial void LogEnded(ILogger logger, LogLevel level, string run, ScheduleRunState state, string? message);
@@ -120,20 +120,13 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
     private async Task RunAsync(string name, string id, CancellationToken stopping)
     {
         string? problem = null;
-        for (var delay = RetryDelay; ; delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay)
+        var retry = Retry.Always(time, failure =>
         {
-            try
-            {
-                await TryRunAsync(name, id, problem, stopping);
-                break;
-            }
-            catch (Exception failure) when (!stopping.IsCancellationRequested)
-            {
-                LogInterrupted(logger, failure, id, delay);
-                problem = $"Trying again: {failure.Message}";
-                await Task.Delay(delay, time, stopping);
-            }
-        }
+            LogInterrupted(logger, failure, id);
+            problem = $"Trying again: {failure.Message}";
+        });
+        await (retry with { Delay = RetryDelay, MaxDelay = MaxRetryDelay })
+            .RunAsync(() => TryRunAsync(name, id, problem, stopping), stopping);
 
         _running.Remove(id);
         await WakeAsync();

@@ -76,21 +76,9 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
             Stop();
     }
 
-    private async Task FollowAsync(ClusterRegisters registers, TimeProvider time, ILogger logger, CancellationToken stopping)
-    {
-        while (!stopping.IsCancellationRequested)
-        {
-            try
-            {
-                await WatchAsync(registers, logger, stopping).ConfigureAwait(false);
-            }
-            catch (Exception failure) when (!stopping.IsCancellationRequested)
-            {
-                Report(logger, failure.Message);
-                await Task.Delay(RetryDelay, time, stopping).ConfigureAwait(false);
-            }
-        }
-    }
+    private Task FollowAsync(ClusterRegisters registers, TimeProvider time, ILogger logger, CancellationToken stopping) =>
+        Retry.Always(time, failure => Report(logger, failure.Message)).Every(RetryDelay)
+            .RunAsync(() => WatchAsync(registers, logger, stopping), stopping);
 
     private async Task WatchAsync(ClusterRegisters registers, ILogger logger, CancellationToken stopping)
     {

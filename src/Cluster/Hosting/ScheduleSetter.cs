@@ -10,21 +10,9 @@ internal sealed class ScheduleSetter(ScheduleDefinition schedule, ClusterClient 
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (true)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        new Retry(time, failure => failure is not (ArgumentException or AccessDeniedException))
         {
-            try
-            {
-                await cluster.Schedules.SetAsync(schedule, stoppingToken).ConfigureAwait(false);
-                return;
-            }
-            catch (Exception failure) when (failure is not (ArgumentException or AccessDeniedException))
-            {
-                stoppingToken.ThrowIfCancellationRequested();
-                logger.ScheduleNotSet(schedule.Name, failure.Message);
-                await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
-            }
-        }
-    }
+            OnRetry = failure => logger.ScheduleNotSet(schedule.Name, failure.Message),
+        }.Every(RetryDelay).RunAsync(() => cluster.Schedules.SetAsync(schedule, stoppingToken), stoppingToken);
 }

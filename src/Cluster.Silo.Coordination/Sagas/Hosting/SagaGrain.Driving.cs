@@ -8,9 +8,6 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>Executes the driver's effects. Everything here runs on the grain's scheduler.</summary>
 internal sealed partial class SagaGrain
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
-
     private readonly List<(long Write, TaskCompletionSource<bool> Signal)> _waiting = [];
     private RegisterVersion _version;
     private bool _isListed;
@@ -103,53 +100,36 @@ internal sealed partial class SagaGrain
     }
 
     /// <summary>Writes the record, retrying while the outcome is unknown. Returns false if another driver has written.</summary>
-    private async Task<bool> WriteAsync(SagaDriver driver, SagaRecord record)
+    private Task<bool> WriteAsync(SagaDriver driver, SagaRecord record) =>
+        new Retry(services.Time, e => e is ClusterException) { OnRetry = e => logger.StorageFailed(e, Id) }
+            .RunAsync(() => TryWriteAsync(driver, record), _stopping.Token);
+
+    private async Task<bool> TryWriteAsync(SagaDriver driver, SagaRecord record)
     {
         // The version belongs to the current driver. Once this activation has reloaded the record, an old driver must not use or set it.
-        for (var pause = FirstPause; driver == _driver; pause = Longer(pause))
-        {
-            try
-            {
-                TimeSpan? timeToLive = record.IsSettled ? services.KeepFor : null;
-                var result = await Register.CompareAndSetAsync(_version, record, timeToLive, _stopping.Token);
-                if (driver != _driver || (!result.Succeeded && result.Current.Value?.Stamp != record.Stamp))
-                    return false;
-                _version = result.Current.Version;
-                return true;
-            }
-            catch (ClusterException e)
-            {
-                // If the write did succeed, the retry finds its own stamp in the register.
-                logger.StorageFailed(e, Id);
-            }
+        if (driver != _driver)
+            return false;
 
-            await Task.Delay(pause, services.Time, _stopping.Token);
-        }
-
-        return false;
+        // If an earlier attempt did succeed, this one finds its own stamp in the register.
+        TimeSpan? timeToLive = record.IsSettled ? services.KeepFor : null;
+        var result = await Register.CompareAndSetAsync(_version, record, timeToLive, _stopping.Token);
+        if (driver != _driver || (!result.Succeeded && result.Current.Value?.Stamp != record.Stamp))
+            return false;
+        _version = result.Current.Version;
+        return true;
     }
 
     /// <summary>Indexes a saga that another activation stored, in case it crashed first. No shard wakes an unindexed saga.</summary>
     private Task ListAsync(SagaRecord record) => _listing ??= RecordInIndexAsync(record);
 
-    private async Task RecordInIndexAsync(SagaRecord record)
+    private Task RecordInIndexAsync(SagaRecord record)
     {
         var entry = new SagaEntry(Id, record.Kind, record.Version, record.State, record.StartedAt, record.EndedAt, record.IsSettled);
-        for (var pause = FirstPause; ; pause = Longer(pause))
-        {
-            try
-            {
-                await GrainFactory.GetGrain<ISagaShardGrain>(SagaShards.Of(Id)).RecordAsync(entry, _stopping.Token);
-                return;
-            }
-            catch (Exception e) when (!_stopping.IsCancellationRequested)
-            {
-                // Retry, because the shard may be moving or its registers may have no quorum.
-                logger.IndexFailed(e, Id);
-            }
+        var shard = GrainFactory.GetGrain<ISagaShardGrain>(SagaShards.Of(Id));
 
-            await Task.Delay(pause, services.Time, _stopping.Token);
-        }
+        // The shard may be moving, or its registers may have no quorum.
+        return Retry.Always(services.Time, e => logger.IndexFailed(e, Id))
+            .RunAsync(() => shard.RecordAsync(entry, _stopping.Token), _stopping.Token);
     }
 
     private void Settled(SagaRecord record)
@@ -231,6 +211,4 @@ internal sealed partial class SagaGrain
         changed.TrySetResult();
         ReportStatus();
     }
-
-    private static TimeSpan Longer(TimeSpan pause) => pause * 2 < MaxDelay ? pause * 2 : MaxDelay;
 }

@@ -221,7 +221,7 @@ internal sealed partial class SagaGrain
                 MaxRetryAttempts = int.MaxValue,
                 BackoffType = DelayBackoffType.Exponential,
                 UseJitter = true,
-                Delay = FirstPause,
+                Delay = TimeSpan.FromMilliseconds(100),
                 MaxDelay = TimeSpan.FromSeconds(30),
             },
             (run, cancellationToken) => driver == _driver && driver.Desired.Outbox.Contains(message) // it may have been dropped

@@ -10,8 +10,6 @@ internal sealed partial class JobGrain
     private const string StateName = "job";
     private const string ProgressName = "job-progress";
     private const int IndexTries = 20;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private readonly SemaphoreSlim _saving = new(1);
     private Task _ending = Task.CompletedTask;
@@ -59,31 +57,25 @@ internal sealed partial class JobGrain
         await _saving.WaitAsync();
         try
         {
-            var failed = false;
-            for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
-            {
-                job.WriteTo(storage.State);
-                var wanted = storage.State.Json;
-                try
+            var attempts = 0;
+            await new Retry(time, e => e is not InconsistentStateException) { OnRetry = e => logger.SaveFailed(e, Id) }.RunAsync(
+                async () =>
                 {
-                    await storage.WriteStateAsync();
-                    break;
-                }
-                catch (InconsistentStateException) when (failed)
-                {
-                    await storage.ReadStateAsync();
-                    if (storage.State.Json == wanted)
-                        break;
-
-                    throw;
-                }
-                catch (Exception e) when (e is not InconsistentStateException && !_stopping.IsCancellationRequested)
-                {
-                    failed = true;
-                    logger.SaveFailed(e, Id);
-                    await Task.Delay(pause, time, _stopping.Token);
-                }
-            }
+                    job.WriteTo(storage.State);
+                    var wanted = storage.State.Json;
+                    attempts++;
+                    try
+                    {
+                        await storage.WriteStateAsync();
+                    }
+                    catch (InconsistentStateException) when (attempts > 1)
+                    {
+                        await storage.ReadStateAsync();
+                        if (storage.State.Json != wanted)
+                            throw;
+                    }
+                },
+                _stopping.Token);
 
             _job = job;
         }
@@ -102,23 +94,8 @@ internal sealed partial class JobGrain
     /// <summary>Brings the index up to date. If that cannot be done, the next activation of the job does it. Does not throw.</summary>
     private async Task RecordInIndexAsync()
     {
-        var pause = FirstPause;
-        for (var i = 0; i < IndexTries && !_stopping.IsCancellationRequested; i++)
-        {
-            try
-            {
-                await RecordAsync(_stopping.Token);
-                return;
-            }
-            catch (Exception e)
-            {
-                // Retried below. The job's outcome is already stored.
-                logger.IndexFailed(e, Id);
-            }
-
-            await Task.Delay(pause, time, _stopping.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay;
-        }
+        var retry = Retry.Always(time, e => logger.IndexFailed(e, Id)) with { MaxAttempts = IndexTries };
+        await retry.RunAsync(() => RecordAsync(_stopping.Token), _stopping.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -17,8 +17,6 @@ internal sealed record StoredStream(StreamPlan Plan, DateTimeOffset StartedAt, S
 internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeProvider time, ILogger logger)
 {
     private const string StateName = "stream";
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private readonly JsonRow _row = new(storage, StateName, stream);
     private (string? Json, string? ETag) _state;
 
@@ -33,12 +31,15 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     /// Writes the document, retrying while the storage fails. Returns false if another driver has written. A failed write may have taken
     /// effect. The retry then gets an ETag conflict, and reads the document to check whether this driver wrote it.
     /// </summary>
-    public async Task<bool> WriteAsync(StoredStream next, CancellationToken cancellationToken)
+    public Task<bool> WriteAsync(StoredStream next, CancellationToken cancellationToken)
     {
         var wanted = JsonSerializer.Serialize(next);
-        var hasFailed = false;
-        for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
+        var attempts = 0;
+        return Retry.Always(time, e => logger.StorageFailed(e, stream.Key.ToString()!)).RunAsync(TryWriteAsync, cancellationToken);
+
+        async Task<bool> TryWriteAsync()
         {
+            attempts++;
             try
             {
                 _state = (wanted, await _row.WriteAsync(wanted, _state.ETag));
@@ -46,18 +47,10 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
             }
             catch (InconsistentStateException)
             {
-                if (hasFailed)
+                if (attempts > 1)
                     _state = await _row.ReadAsync();
-
-                return hasFailed && _state.Json == wanted;
+                return attempts > 1 && _state.Json == wanted;
             }
-            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
-            {
-                hasFailed = true;
-                logger.StorageFailed(e, stream.Key.ToString()!);
-            }
-
-            await Task.Delay(pause, time, cancellationToken);
         }
     }
 

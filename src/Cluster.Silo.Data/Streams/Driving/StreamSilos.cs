@@ -28,7 +28,6 @@ internal sealed class StreamSilos(
     private static readonly TimeSpan StartDuration = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private readonly StreamPlan _plan = stream.Plan with { StartedAt = stream.StartedAt };
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -278,21 +277,8 @@ internal sealed class StreamSilos(
     /// <summary>Retries an operation until it succeeds, for example while a database is down. The status shows the error.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
-        for (var pause = Pause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
-        {
-            try
-            {
-                var done = await act();
-                _problem = null;
-                return done;
-            }
-            catch (Exception e) when (!stopping.IsCancellationRequested)
-            {
-                _problem = e;
-                services.Logger.Waiting(e, stream.Plan.Name);
-            }
-
-            await Task.Delay(pause, services.Time, stopping);
-        }
+        var done = await Retry.Always(services.Time, e => services.Logger.Waiting(_problem = e, stream.Plan.Name)).RunAsync(act, stopping);
+        _problem = null;
+        return done;
     }
 }

@@ -18,8 +18,6 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     private const int PieceBytes = 4 << 20;
 
     private static readonly GrainType Type = GrainType.Create("streamdocument");
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     public Task WriteAsync(string name, byte[] content) => WriteAsync(name, new StoredContent { Content = content });
 
@@ -114,22 +112,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
 
     private GrainId IdOf(string name) => GrainId.Create(Type, IdSpan.Create($"{stream}/{name}"));
 
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
-    {
-        for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
-        {
-            try
-            {
-                return await act();
-            }
-            catch (Exception e) when (!stopping.IsCancellationRequested)
-            {
-                logger.StorageFailed(e, stream);
-            }
-
-            await Task.Delay(pause, time, stopping);
-        }
-    }
+    private Task<T> RepeatAsync<T>(Func<Task<T>> act) => Retry.Always(time, e => logger.StorageFailed(e, stream)).RunAsync(act, stopping);
 }
 
 /// <summary>A document as it is stored.</summary>

@@ -46,18 +46,7 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
     }
 
     /// <summary>Repeats an idempotent call while its grain moves to another silo.</summary>
-    public async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
-    {
-        for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellationToken))
-        {
-            try
-            {
-                return await call();
-            }
-            catch (Exception e) when (e is OrleansException or TimeoutException && time.GetElapsedTime(began) < RetryTimeout)
-            {
-                // The grain's silo is gone; a later call activates the grain on another.
-            }
-        }
-    }
+    public Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken) =>
+        new Retry(time, e => e is OrleansException or TimeoutException) { Within = RetryTimeout }
+            .Every(Pause).RunAsync(call, cancellationToken);
 }

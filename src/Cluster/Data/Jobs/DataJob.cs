@@ -76,23 +76,12 @@ public sealed class DataJob
         throw new InvalidOperationException("A job's watch ends with a final status.");
     }
 
-    private async Task<JobStatus> PollAsync(TimeSpan wait, CancellationToken cancellationToken)
-    {
-        var began = TimeProvider.System.GetTimestamp();
-        while (true)
+    /// <summary>Busy silos can take longer than a call's deadline to evict a dead one. The job then continues on another silo.</summary>
+    private Task<JobStatus> PollAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        new Retry(TimeProvider.System, e => e is OutcomeUnknownException && FailoverFilter.IsTransport(e.InnerException))
         {
-            try
-            {
-                return await GetStatusAsync(wait, cancellationToken).ConfigureAwait(false);
-            }
-            catch (OutcomeUnknownException e) when (FailoverFilter.IsTransport(e.InnerException)
-                && TimeProvider.System.GetElapsedTime(began) < RetryTimeout)
-            {
-                // Busy silos can take longer than a call's deadline to evict a dead one. The job then continues on another silo.
-                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+            Within = RetryTimeout,
+        }.Every(PollInterval).RunAsync(() => GetStatusAsync(wait, cancellationToken), cancellationToken);
 
     private async Task<JobStatus> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         await Grain.GetStatusAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw NotFound();

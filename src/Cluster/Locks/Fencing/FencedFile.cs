@@ -105,20 +105,10 @@ public sealed class FencedFile
     /// <summary>
     /// Opens the fence file exclusively. .NET takes an operating system lock for this, which is released even if the process is killed.
     /// </summary>
-    private async Task<FileStream> OpenAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                return new FileStream(_fence, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
-            }
-            catch (IOException e) when (IsInUse(e))
-            {
-                await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
-            }
-        }
-    }
+    private Task<FileStream> OpenAsync(CancellationToken cancellationToken) =>
+        new Retry(TimeProvider.System, e => e is IOException failure && IsInUse(failure)).Every(RetryDelay).RunAsync(
+            () => Task.FromResult(new FileStream(_fence, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0)),
+            cancellationToken);
 
     /// <summary>EWOULDBLOCK on Linux and on macOS, ERROR_SHARING_VIOLATION on Windows.</summary>
     private static bool IsInUse(IOException e) => e.HResult is 11 or 35 or unchecked((int)0x80070020);

@@ -29,17 +29,8 @@ internal sealed class WaitDeadline : IDisposable
     {
         try
         {
-            while (true)
-            {
-                try
-                {
-                    return await ask().WaitAsync(_end.Token).ConfigureAwait(false);
-                }
-                catch (Exception e) when (IsTransportFailure(e))
-                {
-                    await Task.Delay(RetryDelay, _time, _end.Token).ConfigureAwait(false);
-                }
-            }
+            return await new Retry(_time, IsTransportFailure).Every(RetryDelay).RunAsync(() => ask().WaitAsync(_end.Token), _end.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (_end.IsCancellationRequested)
         {
