@@ -96,7 +96,7 @@ public sealed class ClusterLearning
     /// Lists current and recent training runs, newest first. Each silo remembers the last 50 runs that it drove, until it stops.
     /// </summary>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public Task<IReadOnlyList<TrainingStatus>> ListTrainingsAsync(CancellationToken cancellationToken = default) =>
+    internal Task<IReadOnlyList<TrainingStatus>> ListTrainingsAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<ITrainingListGrain>(0).ListAsync(cancellationToken);
 
     /// <summary>Loads a model that was saved by <see cref="TrainedModel.SaveOnnxAsync"/>.</summary>

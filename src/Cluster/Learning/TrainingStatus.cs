@@ -2,7 +2,7 @@ namespace Cluster.Learning;
 
 /// <summary>The status of a current or finished training run.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TrainingStatus")]
-public sealed record TrainingStatus
+internal sealed record TrainingStatus
 {
     /// <summary>Gets the unique ID of the run.</summary>
     [Id(0)]

@@ -57,6 +57,6 @@ public sealed class ClusterSilos
     /// </summary>
     /// <exception cref="ClusterUnreachableException">No silo could be reached.</exception>
     /// <exception cref="OutcomeUnknownException">No silo responded in time.</exception>
-    public Task<ScalingAdvice> AdviseScalingAsync(CancellationToken cancellationToken = default) =>
+    internal Task<ScalingAdvice> AdviseScalingAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<IScalingGrain>(0).AdviseAsync(cancellationToken);
 }

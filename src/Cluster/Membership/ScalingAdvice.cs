@@ -8,7 +8,7 @@ namespace Cluster.Membership;
 /// <param name="ActiveSilos">The number of silos that are currently active.</param>
 /// <param name="Reason">A one-sentence explanation of the recommendation.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Membership.ScalingAdvice")]
-public sealed record ScalingAdvice(
+internal sealed record ScalingAdvice(
     [property: Id(0)] int WantedSilos,
     [property: Id(1)] int ActiveSilos,
     [property: Id(2)] string Reason);

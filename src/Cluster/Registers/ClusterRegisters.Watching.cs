@@ -87,7 +87,7 @@ public sealed partial class ClusterRegisters
     /// </summary>
     /// <param name="samplesFrom">The number of samples to skip because the caller already has them.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<PartitionDrill?> PartitionDrillAsync(int samplesFrom = 0, CancellationToken cancellationToken = default)
+    internal Task<PartitionDrill?> PartitionDrillAsync(int samplesFrom = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(samplesFrom);
         return Drill.DescribeAsync(samplesFrom).WaitAsync(cancellationToken);

@@ -34,6 +34,7 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
         object[] handles = [.. jobs.Select(guest.Data.Get), .. streams.Select(guest.Streams.Get)];
         var leaks = Marked([.. await Crawler.ApiAsync(cluster.Viewer, names), .. await Crawler.ClientAsync(guest, handles, names)]);
         Assert.True(leaks.Count == 0, string.Join('\n', leaks));
+        Assert.DoesNotContain(await guest.Learning.ListTrainingsAsync(Cancel), training => HasMark(training.Error ?? ""));
 
         // A search that matched hidden errors would reveal them one letter at a time.
         Assert.NotEqual(0, (await ada.Data.FindAsync(new() { Text = Mark }, 1, Cancel)).Total);

@@ -6,6 +6,8 @@ namespace Cluster.Dashboard.Live;
 /// <param name="Registers">The existing registers, sorted by name, at most a few hundred.</param>
 /// <param name="Statistics">The statistics of each consistency level since the silos started.</param>
 /// <param name="AllowsDrills">Whether partition drills are allowed.</param>
-/// <param name="Drill">The last partition drill, with all of its samples; null when there was none.</param>
-public sealed record RegisterPicture(
-    IReadOnlyList<RegisterStatus> Registers, RegisterStatistics Statistics, bool AllowsDrills, PartitionDrill? Drill);
+public sealed record RegisterPicture(IReadOnlyList<RegisterStatus> Registers, RegisterStatistics Statistics, bool AllowsDrills)
+{
+    /// <summary>The last partition drill, with all of its samples; null when there was none.</summary>
+    internal PartitionDrill? Drill { get; init; }
+}

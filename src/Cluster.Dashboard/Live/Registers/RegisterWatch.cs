@@ -31,7 +31,7 @@ internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, T
         var allows = registers.AllowsDrillsAsync(cancellationToken);
         var drill = _drill.ReadAsync(registers, cancellationToken);
         await Task.WhenAll(listed, counted, allows, drill);
-        return new RegisterPicture(await listed, await counted, await allows, await drill);
+        return new RegisterPicture(await listed, await counted, await allows) { Drill = await drill };
     }
 
     protected override void Record(DateTimeOffset now, RegisterPicture reading) => live.RegisterHistory.Add(now, reading.Statistics);

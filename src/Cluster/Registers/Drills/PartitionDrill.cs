@@ -5,7 +5,7 @@ namespace Cluster.Registers;
 /// each silo several times a second. Only register messages are dropped; membership and all other work continue.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.PartitionDrill")]
-public sealed record PartitionDrill
+internal sealed record PartitionDrill
 {
     /// <summary>Gets the time at which the drill started, in UTC.</summary>
     [Id(0)]

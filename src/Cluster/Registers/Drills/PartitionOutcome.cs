@@ -1,7 +1,7 @@
 namespace Cluster.Registers;
 
 /// <summary>Specifies the outcome of an operation during a partition drill.</summary>
-public enum PartitionOutcome
+internal enum PartitionOutcome
 {
     /// <summary>The operation succeeded.</summary>
     Done,

@@ -1,7 +1,7 @@
 namespace Cluster.Registers;
 
 /// <summary>Specifies the phase of a partition drill.</summary>
-public enum PartitionPhase
+internal enum PartitionPhase
 {
     /// <summary>All silos can reach each other. A drill starts in this phase.</summary>
     Whole,

@@ -9,7 +9,7 @@ namespace Cluster.Registers;
 /// <param name="Took">The duration of the operation.</param>
 /// <param name="Value">The value read or written: the name of the silo that wrote it, and a number.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.PartitionSample")]
-public sealed record PartitionSample(
+internal sealed record PartitionSample(
     [property: Id(0)] TimeSpan At,
     [property: Id(1)] string Silo,
     [property: Id(2)] ConsistencyKind Level,
