@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Cluster.Dashboard.Live;
 using Cluster.Files;
 using Cluster.Learning;
 using Cluster.Locks;

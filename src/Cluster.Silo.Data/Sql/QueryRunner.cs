@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Inputs;

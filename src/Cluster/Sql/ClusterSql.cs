@@ -1,7 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Cluster.Client;
 using Cluster.Shared;
-using Orleans.Runtime;
 
 namespace Cluster.Sql;
 

@@ -39,6 +39,6 @@ public sealed class StoredResultTests
     private static T Read<T>(string stored)
     {
         using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
-        return services.GetRequiredService<Serializer>().Deserialize<T>(Convert.FromBase64String(stored));
+        return services.GetRequiredService<Serializer>().Deserialize<T>(Convert.FromBase64String(stored))!;
     }
 }

@@ -1,6 +1,5 @@
 using Cluster.Silo.Sql.Statements;
 using Cluster.Sql;
-using Orleans.Concurrency;
 using Orleans.Services;
 
 namespace Cluster.Silo.Sql.Parts;

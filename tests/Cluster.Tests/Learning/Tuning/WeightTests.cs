@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cluster.Learning;
-using Cluster.Learning.Protocol;
 
 namespace Cluster.Tests.Learning;
 

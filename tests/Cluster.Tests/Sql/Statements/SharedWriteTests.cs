@@ -1,7 +1,6 @@
 using Cluster.Silo;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Sql;
-using Orleans.Hosting;
 using static Cluster.Tests.Sql.Statements.SqlSteps;
 
 namespace Cluster.Tests.Sql.Statements;
