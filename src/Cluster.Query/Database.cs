@@ -70,11 +70,15 @@ internal sealed class Database : IDisposable
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Runs a query that has no parameters, and reads each of its rows.</summary>
-    public static List<T> Rows<T>(DuckDBConnection connection, string query, Func<DuckDBDataReader, T> read)
+    /// <summary>Runs a query, and reads each of its rows.</summary>
+    public static List<T> Rows<T>(
+        DuckDBConnection connection, string query, Func<DuckDBDataReader, T> read, params IEnumerable<DuckDBParameter> parameters)
     {
         using var command = connection.CreateCommand();
         command.CommandText = query;
+        foreach (var parameter in parameters)
+            command.Parameters.Add(new DuckDBParameter(parameter.ParameterName, parameter.Value));
+
         using var reader = command.ExecuteReader();
         var rows = new List<T>();
         while (reader.Read())

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Sql.Protocol;
 
@@ -21,6 +22,9 @@ internal static partial class FailureText
             return "The columns are unknown, because the first CSV files are empty or have no rows. Remove the empty files, or give the "
                 + "columns, as in FROM read_csv('*.csv', auto_detect = false, header = true, columns = {'id': 'BIGINT'}).";
         }
+
+        if (message.Contains("The CSV Reader does not support the encoding", StringComparison.Ordinal))
+            return "Beside other options, the encoding must be utf-8, utf-16 or latin-1. For another one, give no other option.";
 
         if (CsvLine().Match(message) is { Success: true } line && CsvFile().Match(message) is { Success: true } file)
         {
@@ -74,7 +78,7 @@ internal static partial class FailureText
     /// <summary>Locates a JSON Lines record by line, allowing for blank lines, or by record number in a compressed file.</summary>
     private static string JsonPlace(string file, int record)
     {
-        if (file.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || file.EndsWith(".zst", StringComparison.OrdinalIgnoreCase))
+        if (TextFormat.CompressionOf(file) != TextContainer.None)
             return $"record {record}";
 
         var line = 0;

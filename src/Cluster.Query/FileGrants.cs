@@ -113,7 +113,7 @@ internal static partial class FileGrants
     private static void Add(string path, bool isFolder) => Version += (isFolder ? Folders : Paths).Add(path) ? 1 : 0;
 
     /// <summary>The real path of a name as DuckDB understands it.</summary>
-    private static string Resolve(string name)
+    public static string Resolve(string name)
     {
         name = FileAddress().Replace(name, OperatingSystem.IsWindows() ? "" : "/");
         name = name.StartsWith('~') ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + name[1..] : name;

@@ -14,6 +14,7 @@ internal static class QueryRun
         // Keep the files until any error message is built, because it may quote a line from one.
         using var stored = StoredRows.Prepare(request, folder);
         var tables = new QueryTables(request, stored.Folder, new TextCopies(folder, request.CopyBytes));
+        TextFiles.BeginQuery();
         try
         {
             // Resolve relative paths against the caller's working directory, if it exists on this machine.
@@ -39,7 +40,7 @@ internal static class QueryRun
         }
         catch (DuckDBException failure)
         {
-            return Failure(tables.Explain(FailureText.Of(failure.Message, request)));
+            return Failure(TextFiles.CauseOf(failure, request) ?? tables.Explain(FailureText.Of(failure.Message, request)));
         }
         catch (ArgumentException failure) when (failure.Message.StartsWith("Unrecognised type", StringComparison.Ordinal))
         {
@@ -86,6 +87,7 @@ internal static class QueryRun
             tables.BeginAttempt();
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
+            TextFiles.CheckCalls(database, uses.Sources.Where(finder.IsLeftToDuckDb), parameters, request.Threads);
             outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
             targets = new TargetTypes(database, tables, written, parameters);
             typed = targets.Choose(request, query, uses);
@@ -134,6 +136,7 @@ internal static class QueryRun
 
         CatalogTables.Create(database, query.Tables, uses.Columns);
         StoreFiles.FetchNoted();
+        TextFiles.CheckCompressed(database, request.Threads);
 
         // A statement that writes converts its input anyway.
         if (request.Output.Length == 0)

@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
@@ -39,7 +38,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     {
         var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path, dialect.Syntax);
         var width = dialect.Names.Length;
-        var (hasShortRows, isUtf8) = (false, true);
+        var hasShortRows = false;
         Span<byte> label = stackalloc byte[MaxLabelLength];
         var (labelLength, lastLine) = (0, 0L);
         var parts = new List<CsvPart>();
@@ -62,14 +61,6 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
             {
                 hasShortRows = true;
                 warnings.Add($"{RowFaults.Ragged(path, reader.Line, reader.Count, width)} Its last columns are read as missing.");
-            }
-
-            // Köln and Käln would be one category.
-            if (isUtf8 && !Utf8.IsValid(reader.Row))
-            {
-                isUtf8 = false;
-                warnings.Add($"Line {reader.Line} of {path} is not UTF-8, so some of its letters are lost. "
-                    + "Give the encoding, such as windows-1252 (TableOptions.Encoding, --encoding).");
             }
 
             var first = 0;

@@ -27,7 +27,7 @@ internal sealed record CsvSection(List<CsvPart> Parts, CsvStart? Next)
             start = new CsvStart(offset + skipped, 1);
         }
 
-        using var text = open(start.Offset);
+        using var text = TextFormat.Plain.Validate(open(start.Offset), "");
         try
         {
             List<string> warnings = [];

@@ -80,7 +80,7 @@ internal static partial class CsvTable
             saved = SavedCsv.Inspect(path, isWhole);
             return true;
         }
-        catch (TableException e) when (!e.IsRagged && !WorkbookText.IsWorkbook(path))
+        catch (TableException e) when (e is { IsRagged: false, IsNotText: false } && !WorkbookText.IsWorkbook(path))
         {
             // For example, the first row is longer than the sample. DuckDB then reads the file or reports the error.
             saved = null;

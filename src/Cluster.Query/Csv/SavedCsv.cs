@@ -1,14 +1,10 @@
-using System.IO.Compression;
 using System.Runtime.InteropServices;
-using System.Text;
-using System.Text.Unicode;
 using Cluster.Formats;
-using Cluster.Shared;
 
 namespace Cluster.Query;
 
 /// <summary>
-/// A CSV file or a workbook as a person saved it: perhaps in UTF-16, below a title, with empty rows, or with values in a local form.
+/// A CSV file or a workbook as a person saved it: perhaps below a title, with empty rows, or with values in a local form.
 /// </summary>
 internal sealed class SavedCsv
 {
@@ -62,17 +58,17 @@ internal sealed class SavedCsv
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Inspects the first rows of a file, or all. Returns null for a file that has only blank lines.</summary>
-    /// <exception cref="TableException">The file is not a table.</exception>
-    /// <exception cref="QueryException">Its text is not Unicode.</exception>
+    /// <exception cref="TableException">The file is not text, or not a table.</exception>
     public static SavedCsv? Inspect(string path, bool isWhole)
     {
-        using var text = Open(path, 0, out var isConverted);
+        using var text = TextFiles.Open(path);
+        var isWorkbook = text is WorkbookText;
         var sample = Head(text, CsvDetection.SampleBytes);
         if (!sample.AsSpan().ContainsAnyExcept(" \t\r\n"u8))
             return null;
 
         // The decimal sign is decided for each column later.
-        var settings = new CsvSettings(text is WorkbookText ? (byte)',' : null, DecimalComma: false);
+        var settings = new CsvSettings(isWorkbook ? (byte)',' : null, DecimalComma: false);
         var (dialect, start) = CsvDetection.Detect(sample, settings, path);
         var file = new SavedCsv(path, dialect, start)
         {
@@ -80,29 +76,29 @@ internal sealed class SavedCsv
             HasQuotes = sample.Contains((byte)'"'),
             HasOtherQuotes = sample.AsSpan().IndexOf("\\\""u8) >= 0 || sample.AsSpan().IndexOf("\n'"u8) >= 0
                 || sample.AsSpan().IndexOf([dialect.Separator, (byte)'\'']) >= 0,
-            IsUntidy = isConverted,
+            IsUntidy = isWorkbook,
         };
         file._warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
         file._warnings.AddRange(dialect.Warning is { } warning ? [warning] : []);
         file.InspectPreamble();
-        file.InspectRows(sample, isWhole || isConverted);
+        file.InspectRows(sample, isWhole || isWorkbook);
         return file;
     }
 
     /// <summary>The first bytes of a file's text in UTF-8; null for a file that DuckDB cannot read in place.</summary>
     public static byte[]? Head(string path, int bytes)
     {
-        using var text = Open(path, 0, out var isConverted);
-        return isConverted ? null : Head(text, bytes);
+        using var text = TextFiles.Open(path);
+        return text is WorkbookText ? null : Head(text, bytes);
     }
 
     /// <summary>Looks at the end of an uncompressed file, where spreadsheets put totals and rows of nothing but separators.</summary>
     public static (bool IsTotals, bool IsEmptyRow) LastRow(string path, byte separator)
     {
-        if (IsGzip(path) || IsZstandard(path))
+        if (TextFormat.CompressionOf(path) != TextContainer.None)
             return default;
 
-        using var file = Share(path);
+        using var file = TextFiles.Share(path);
         file.Position = Math.Max(0, file.Length - TailBytes);
         var tail = Head(file, TailBytes).AsSpan().TrimEnd("\r\n"u8);
         var row = tail[(tail.LastIndexOfAny("\r\n"u8) + 1)..];
@@ -119,7 +115,7 @@ internal sealed class SavedCsv
     /// <exception cref="TableException">A row does not fit the table.</exception>
     public void ReadRows(Action<Func<int, ReadOnlySpan<byte>>, long> action)
     {
-        using var text = Open(Path, _start.Offset, out _);
+        using var text = OpenRows();
         var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
         Func<int, ReadOnlySpan<byte>> field = column => row[column];
         while (row.Read())
@@ -135,38 +131,11 @@ internal sealed class SavedCsv
         return head[..text.ReadAtLeast(head, bytes, throwOnEndOfStream: false)];
     }
 
-    private static bool IsGzip(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
-
-    private static bool IsZstandard(string path) => path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
-
-    private static FileStream Share(string path) => new(Disk.OpenShared(path), FileAccess.Read);
-
-    /// <summary>The text in UTF-8, without its byte-order mark and the next <paramref name="skipped"/> bytes.</summary>
-    private static Stream Open(string path, long skipped, out bool isConverted)
+    private Stream OpenRows()
     {
-        Stream text;
-        isConverted = WorkbookText.IsWorkbook(path);
-        if (isConverted)
-        {
-            text = WorkbookText.Open(Share(path), path);
-        }
-        else
-        {
-            using var marked = new StreamReader(
-                Bytes(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), detectEncodingFromByteOrderMarks: true);
-            marked.Peek();
-            isConverted = marked.CurrentEncoding is not UTF8Encoding;
-            text = Bytes();
-            text.ReadExactly(new byte[marked.CurrentEncoding.Preamble.Length]);
-            text = isConverted ? Encoding.CreateTranscodingStream(text, marked.CurrentEncoding, Encoding.UTF8) : text;
-        }
-
-        text.ReadExactly(new byte[skipped]);
+        var text = TextFiles.Open(Path);
+        text.ReadExactly(new byte[_start.Offset]);
         return text;
-
-        Stream Bytes() => IsGzip(path) ? new GZipStream(Share(path), CompressionMode.Decompress)
-            : IsZstandard(path) ? new ZstdSharp.DecompressionStream(Share(path), leaveOpen: false)
-            : Share(path);
     }
 
     private void InspectPreamble()
@@ -180,9 +149,6 @@ internal sealed class SavedCsv
             _headerFields = Enumerable.Range(1, header.Count).LastOrDefault(count => !header[count - 1].IsEmpty);
         }
 
-        if (!Utf8.IsValid(Preamble))
-            throw NotUnicode(TitleLines + 1);
-
         IsUntidy |= Dialect.HasHeader
             ? width > 1 && Preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
             : Preamble.Length > 0;
@@ -190,7 +156,7 @@ internal sealed class SavedCsv
 
     private void InspectRows(byte[] sample, bool isWhole)
     {
-        using var text = Open(Path, _start.Offset, out _);
+        using var text = OpenRows();
         var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
         Surveys = [.. Dialect.Names.Select(_ => new ColumnSurvey())];
         var (end, hasGaps) = (0L, false);
@@ -230,7 +196,7 @@ internal sealed class SavedCsv
 
             return !IsWhole;
         }
-        catch (TableException fault)
+        catch (TableException fault) when (!fault.IsNotText)
         {
             Fault = fault;
             return false;
@@ -244,9 +210,6 @@ internal sealed class SavedCsv
         for (var column = 0; column < Surveys.Length; column++)
         {
             var field = row[column];
-            if (!Utf8.IsValid(field))
-                throw NotUnicode(row.Line);
-
             var isMarker = !field.IsEmpty && MissingValues.Contains(field) && !MissingValues.IsNotFinite(field);
             if (isMarker)
                 (CollectionsMarshal.GetValueRefOrAddDefault(Markers, column, out _) ??= new(StringComparer.Ordinal)).Add(row.Text(column));
@@ -261,7 +224,4 @@ internal sealed class SavedCsv
 
         return isTotals == true;
     }
-
-    private QueryException NotUnicode(long line) => new($"{Path}, line {line}: the text is not UTF-8. Save the file as \"CSV UTF-8\", "
-        + $"or give its encoding: FROM read_csv({Database.Quoted(Path)}, encoding = 'latin-1').");
 }

@@ -31,9 +31,10 @@ internal static class StoreFiles
     public static bool IsStorePath(string path) =>
         QueryInputs.IsLink(path) || (path.Split("://", 2) is [var scheme, _] && scheme.ToUpperInvariant() is "STORE" or "S3" or "AZ");
 
-    /// <summary>The expression for the store path of the link that a column names. It keeps other values.</summary>
+    /// <summary>The expression for the store path of the link or copy that a column names. It keeps other values.</summary>
     public static string PathIn(string column)
     {
+        column = TextFiles.OriginalIn(column);
         var plain = $"replace({column}, '{QueryInputs.LinkScheme}//', '{QueryInputs.PathScheme}//')";
         var others = Inputs.Files.Where(file => file.Value.Path is not null).ToList();
         var paths = $"map({Database.List(others.Select(file => file.Key))}, {Database.List(others.Select(file => file.Value.Path!))})";
@@ -46,10 +47,12 @@ internal static class StoreFiles
     public static WorkerFrame Show(WorkerFrame answer) => answer with
     {
         Content = answer.Kind == WorkerFrameKind.Failure
-            ? Encoding.UTF8.GetBytes(Inputs.Show(Encoding.UTF8.GetString(answer.Content)))
+            ? Encoding.UTF8.GetBytes(Show(Encoding.UTF8.GetString(answer.Content)))
             : answer.Content,
-        Warnings = answer.Warnings?.Select(Inputs.Show).ToList(),
+        Warnings = answer.Warnings?.Select(Show).ToList(),
     };
+
+    private static string Show(string text) => Inputs.Show(TextFiles.Show(text));
 
     public static bool IsFolder(string path) => Inputs.Listings.ContainsKey(path) && !FolderTables.IsGlob(path);
 

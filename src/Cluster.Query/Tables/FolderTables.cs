@@ -31,9 +31,9 @@ internal static partial class FolderTables
 
     /// <summary>The files that are given to a function; null if a path has none.</summary>
     /// <exception cref="QueryException">A glob matches only non-data files.</exception>
-    public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths)
+    public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths, string? encoding = null)
     {
-        var (files, areAsNamed) = (new List<string>(), true);
+        var (files, areAsNamed) = (new List<string>(), encoding is null);
         foreach (var path in paths)
         {
             var stored = StoreFiles.List(path);
@@ -51,7 +51,7 @@ internal static partial class FolderTables
             areAsNamed &= data.Length == found.Count && (stored is null || isOnlyFile);
         }
 
-        return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed);
+        return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed, encoding);
 
         static IReadOnlyList<string> Existing(string path) => File.Exists(path) ? [path] : [];
     }
@@ -154,10 +154,11 @@ internal static partial class FolderTables
 /// <param name="Function">The table function for their format; <c>read_csv</c> for workbooks, too.</param>
 /// <param name="Files">Their names.</param>
 /// <param name="AreAsNamed">Whether DuckDB finds the same files by the name in the query.</param>
-internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed)
+/// <param name="Encoding">The user's option, or null.</param>
+internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed, string? Encoding = null)
 {
     /// <summary>A key that uniquely identifies this table.</summary>
-    public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Environment.CurrentDirectory, .. Files]);
+    public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Encoding, Environment.CurrentDirectory, .. Files]);
 
     /// <summary>The columns of text files that are not read by their inferred types.</summary>
     public Dictionary<string, TypedColumn> Types { get; init; } = [];

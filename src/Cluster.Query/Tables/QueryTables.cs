@@ -7,7 +7,7 @@ namespace Cluster.Query;
 
 /// <summary>
 /// Gives a query a view for each file, glob or folder that it names, and a macro for each call of <c>read_csv</c> or <c>read_json</c>
-/// without options. Calls with options are left to DuckDB. One object serves all attempts at one query.
+/// with no option but an encoding. Other calls are left to DuckDB. One object serves all attempts at one query.
 /// </summary>
 /// <param name="request">The query.</param>
 /// <param name="folder">A folder that is deleted after the query.</param>
@@ -139,9 +139,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             // A name of the same length keeps the marks in DuckDB's errors in place.
             var macro = string.Create(CultureInfo.InvariantCulture, $"{call.Name[..^2]}{_sources.Count:D2}");
             var key = string.Create(CultureInfo.InvariantCulture, $"{call.Name}@{call.Place}");
-            var paths = call.Paths!.SelectMany(path => path.Constant is { } constant ? [constant] : Values(parameters, path.Parameter))
-                .ToList();
-            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths) is not { } files)
+            var paths = call.Paths!.SelectMany(path => Values(parameters, path)).ToList();
+            var encoding = call.Encoding is { } given ? string.Join(", ", Values(parameters, given)) : null;
+            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths, encoding) is not { } files)
                 continue;
 
             if (Add(database, uses, files, key, macro, call.Name))
@@ -214,9 +214,10 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         .Where(source => source.Value.Function is not null)
         .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
 
-    /// <summary>The paths in a parameter. Any other value becomes an empty string, which leaves the call to DuckDB.</summary>
-    private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, string? name) =>
-        parameters.FirstOrDefault(parameter => parameter.ParameterName.Equals(name, StringComparison.OrdinalIgnoreCase))?.Value switch
+    /// <summary>The strings in a constant or a parameter. Any other value becomes an empty string, which leaves the call to DuckDB.</summary>
+    private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, (string? Constant, string? Parameter) given) =>
+        (given.Constant ?? parameters
+            .FirstOrDefault(one => one.ParameterName.Equals(given.Parameter, StringComparison.OrdinalIgnoreCase))?.Value) switch
         {
             string path => [path],
             IEnumerable<string?> paths => paths.Select(path => path ?? ""),
@@ -226,7 +227,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     private static void Define(DuckDBConnection database, string name, Source source, string rows) =>
         Database.Run(database, source.Function is null
             ? $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(name)} AS {rows}"
-            : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\") AS TABLE {rows}");
+            : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\", encoding := NULL) AS TABLE {rows}");
 
     /// <summary>Defines a view or macro over files. Returns false if DuckDB reads them correctly without one.</summary>
     private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
@@ -236,6 +237,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         files = isSparse ? new FoundFiles(files.Function, files.Files, AreAsNamed: false) : files;
         if (!isSparse || uses.Names(TableUses.FileName))
             StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
+
+        if (files.Function != "read_parquet")
+            TextFiles.Note(files.Files);
 
         var reading = Read(database, files, _types.GetValueOrDefault(files.Key));
         if (reading is null || (reading.IsDefault && files.AreAsNamed))

@@ -20,6 +20,7 @@ internal static partial class SliceTable
             ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(database, group))
             : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), maxBytes)]);
         var files = pieces.SelectMany(piece => piece.Groups).SelectMany(group => group.Files);
+        TextFiles.Note(pieces[0].Groups[0].Function == "read_parquet" ? [] : files);
         var rows = columns.Select(database, pieces[0].Groups[0].Function, [.. files], Reading(groups));
         Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {rows}");
     }

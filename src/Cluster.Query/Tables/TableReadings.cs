@@ -69,16 +69,20 @@ internal static class TableReadings
         var files = NotEmpty(database, table.Files);
         try
         {
+            var texts = files.ConvertAll(file => TextFiles.InUtf8(file, table.Encoding, folder, maxBytes));
             var reading = files.Count == 0 ? null
-                : table.Function == "read_csv" ? CsvTable.Read(database, files, table.Types, isWhole, folder, maxBytes)
-                : JsonTable.Read(database, files, table.Function, table.Types, isWhole);
+                : table.Function == "read_csv" ? CsvTable.Read(database, texts, table.Types, isWhole, folder, maxBytes)
+                : JsonTable.Read(database, texts, table.Function, table.Types, isWhole);
+            if (!texts.SequenceEqual(files))
+                return (reading ?? new TableReading([new(texts, table.Function, "")])) with { IsCopy = true, IsDivisible = false };
+
             return reading ?? (table.AreAsNamed ? null : new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true });
         }
         catch (TableException e)
         {
-            throw new QueryException(e.Message);
+            throw TextFiles.Refusal(e);
         }
-        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ZstdSharp.ZstdException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new QueryException($"{files[0]}{(files.Count > 1 ? " or a file beside it" : "")} cannot be read: {e.Message}");
         }

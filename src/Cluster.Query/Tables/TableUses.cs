@@ -23,7 +23,7 @@ internal sealed partial class TableUses
     private readonly List<TableUse> _tables = [];
     private bool _usesPositions;
 
-    /// <summary>The tables by name, and the calls of <c>read_csv</c> and <c>read_json</c> that have no options.</summary>
+    /// <summary>The tables by name, and the calls of <c>read_csv</c> and <c>read_json</c> with no option but an encoding.</summary>
     public IReadOnlyList<TableUse> Tables => _tables;
 
     /// <summary>The nodes of all tables by name and all table functions.</summary>
@@ -200,6 +200,8 @@ internal sealed partial class TableUses
     public static string? Text(JsonNode? node, string property) =>
         node?[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
 
+    public static bool IsEncoding(string option) => option.Equals("encoding", StringComparison.OrdinalIgnoreCase);
+
     private void SeeColumns(JsonObject node)
     {
         HasStar |= Text(node, "class") == "STAR";
@@ -226,15 +228,24 @@ internal sealed partial class TableUses
             _tables.Add(new TableUse(place, name) { Alias = isDerived && Names(stem) ? stem : null, IsQualified = name != parts[2] });
         }
         else if (Text(node, "type") == "TABLE_FUNCTION" && Text(node, "with_ordinality") != "WITH_ORDINALITY"
-            && node["function"] is JsonObject call && Text(call, "schema") == "" && call["children"] is JsonArray and [{ } argument]
-            && Text(call, "function_name") is { } function && FolderTables.PlainReader(function) is not null && !Names(function))
+            && node["function"] is JsonObject call && Text(call, "schema") == "" && call["children"] is JsonArray and [{ } argument, ..]
+            && Text(call, "function_name") is { } function && FolderTables.PlainReader(function) is { } reader && !Names(function))
         {
+            var options = QueryTree.Options(node).ToList();
+            var hasOnlyEncoding = reader != "read_parquet" && options is [var only] && IsEncoding(only.Name)
+                && Text(only.Value, "class") is "CONSTANT" or "PARAMETER";
+            if (options.Count > 0 && !hasOnlyEncoding)
+                return;
+
             var items = Text(argument, "function_name") == "list_value" ? argument["children"]!.AsArray().ToList() : [argument];
             _tables.Add(new TableUse(place, function)
             {
-                Paths = [.. items.Select(item => (Text(item!["value"], "value"), Text(item, "identifier")))],
+                Paths = [.. items.Select(ValueOf)],
+                Encoding = hasOnlyEncoding ? ValueOf(options[0].Value) : null,
             });
         }
+
+        static (string?, string?) ValueOf(JsonNode? item) => (Text(item!["value"], "value"), Text(item, "identifier"));
     }
 
     [GeneratedRegex(@"^\s*EXPLAIN\s+(ANALYZE\s+)?", RegexOptions.IgnoreCase)]
@@ -258,4 +269,7 @@ internal sealed record TableUse(int Place, string Name)
 
     /// <summary>The paths given to a function, each a constant, a parameter or neither; null for a table by name.</summary>
     public IReadOnlyList<(string? Constant, string? Parameter)>? Paths { get; init; }
+
+    /// <summary>The encoding given to a function, or null.</summary>
+    public (string? Constant, string? Parameter)? Encoding { get; init; }
 }

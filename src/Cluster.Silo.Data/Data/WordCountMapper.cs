@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Words;
 
@@ -17,6 +16,9 @@ public sealed class WordCountMapper : Mapper
     private KeyTable? _stopWords;
     private byte[] _folded = [];
 
+    /// <summary>Whether its words are runs of bytes, so that its count is exact for any file.</summary>
+    internal bool CountsBytes => _words is WordDefinition.Ascii or WordDefinition.Space;
+
     /// <summary>Reads the settings <c>words</c>, <c>foldCase</c> and <c>stopWords</c>.</summary>
     public override void Configure(IReadOnlyDictionary<string, string> settings)
     {
@@ -30,7 +32,9 @@ public sealed class WordCountMapper : Mapper
     public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
     {
         ArgumentNullException.ThrowIfNull(output);
-        var rewrite = Rewrites(lines);
+
+        // Decided once per chunk, because few inputs need it.
+        var foldsWords = _foldCase && !Ascii.IsValid(lines);
         if (_foldCase)
         {
             if (_folded.Length < lines.Length)
@@ -40,7 +44,7 @@ public sealed class WordCountMapper : Mapper
             lines = _folded.AsSpan(0, lines.Length);
         }
 
-        if (rewrite == WordRewrite.None && output is Combiner { Sums: true } combiner)
+        if (!foldsWords && output is Combiner { Sums: true } combiner)
         {
             var sink = new TableSink(combiner.Table, _stopWords, stackalloc TableSink.Found[TableSink.BatchSize]);
             var empty = Scan(lines, ref sink);
@@ -50,7 +54,7 @@ public sealed class WordCountMapper : Mapper
         }
         else
         {
-            var sink = new OutputSink(output, rewrite, _stopWords);
+            var sink = new OutputSink(output, foldsWords, _stopWords);
             EmitEmpty(Scan(lines, ref sink), output);
         }
     }
@@ -60,19 +64,6 @@ public sealed class WordCountMapper : Mapper
     {
         if (_words == WordDefinition.Space && lastLineIsEmpty)
             EmitEmpty(1, output);
-    }
-
-    /// <summary>Determines which rewrites words may need. Decided once per chunk, because few inputs need any.</summary>
-    private WordRewrite Rewrites(ReadOnlySpan<byte> lines)
-    {
-        var rewrite = WordRewrite.None;
-        if (_words == WordDefinition.Unicode && !Utf8.IsValid(lines))
-            rewrite |= WordRewrite.Repair;
-
-        if (_foldCase && !Ascii.IsValid(lines))
-            rewrite |= WordRewrite.Fold;
-
-        return rewrite;
     }
 
     private long Scan<TSink>(ReadOnlySpan<byte> lines, ref TSink sink)

@@ -1,6 +1,6 @@
 using System.IO.Hashing;
-using System.Text;
 using System.Text.Json.Serialization;
+using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Stores;
 
@@ -9,18 +9,15 @@ namespace Cluster.Silo.Files;
 /// <summary>A file as it was when the job was planned. Data appended later is not read.</summary>
 /// <param name="Path">An absolute path, or one that begins with <c>store://</c>.</param>
 /// <param name="Length">In bytes.</param>
-/// <param name="ModifiedTicks">
-/// The last write time in UTC ticks, negated if the file must be decoded. Silos of version 0.1 cannot decode. They see a mismatched time
-/// and reject the file instead of processing its raw bytes as text.
-/// </param>
+/// <param name="ModifiedTicks">The last write time in UTC ticks.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.InputFile")]
 internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)] long Length, [property: Id(2)] long ModifiedTicks)
 {
-    private const int SampleBytes = TextDetection.HeadBytes;
+    private const int SampleBytes = 4096;
 
-    /// <summary>How the text is stored; null for plain UTF-8.</summary>
+    /// <summary>How the text is stored. Jobs that 0.5.0 stored have null for plain UTF-8.</summary>
     [Id(3)]
-    public TextFormat? Format { get; init; }
+    public TextFormat Format { get; init => field = value ?? TextFormat.Plain; } = TextFormat.Plain;
 
     /// <summary>A hash of the first and last bytes, which distinguishes an append from a rewrite. Null if not computed.</summary>
     [Id(4)]
@@ -34,7 +31,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     [Id(6)]
     public bool IsParquet { get; init; }
 
-    /// <summary>The version of a file in a store; null for a local file. Older silos find no file at a store path, and fail.</summary>
+    /// <summary>The version of a file in a store; null for a local file.</summary>
     [Id(7)]
     public string? Version { get; init; }
 
@@ -81,44 +78,15 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     }
 
     /// <summary>Samples the file and returns it with its format and fingerprint.</summary>
-    /// <param name="declared">The encoding of a file without a mark, or null.</param>
-    /// <param name="refusal">Why the file is not read, or null.</param>
-    /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
+    /// <param name="encoding">The name of the encoding of a file without a byte-order mark, or null.</param>
+    /// <param name="workbooks">Which sheet to read if it is a workbook; null if workbooks are not read.</param>
     /// <exception cref="InputException">It cannot be read.</exception>
-    public InputFile Inspect(Encoding? declared, out (string Name, string Remedy)? refusal, SheetChoice? workbooks = null)
+    public InputFile Inspect(string? encoding, SheetChoice? workbooks = null) => Guard(() =>
     {
-        try
-        {
-            Span<byte> sample = stackalloc byte[2 * SampleBytes];
-            var fingerprint = Sample(sample, out var head);
-            var format = TextFormat.ContainerOf(head, Path, workbooks);
-            refusal = null;
-            if (!format.IsWorkbook)
-            {
-                if (format.IsCompressed)
-                {
-                    using var text = TextStream.Decompress(new RangeStream(new FileRange(this, 0, Length)), format, Path);
-                    head = sample[..text.ReadAtLeast(sample[..SampleBytes], SampleBytes, throwOnEndOfStream: false)];
-                }
-
-                refusal = TextDetection.Refusal(head);
-                var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
-                var looksUtf8 = declared is not null && encoding == declared && TextDetection.LooksUtf8(head, declared);
-                format = format.With(encoding, markBytes) with { LooksUtf8 = looksUtf8 };
-            }
-
-            return this with
-            {
-                ModifiedTicks = format.IsUtf8 ? ModifiedTicks : -ModifiedTicks,
-                Format = format == TextFormat.Plain ? null : format,
-                Fingerprint = fingerprint,
-            };
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw Unreadable(Path, e);
-        }
-    }
+        var fingerprint = Sample(stackalloc byte[2 * SampleBytes], out var head);
+        var format = TextFormat.Of(encoding).Detect(head, () => new RangeStream(new FileRange(this, 0, Length)), Path, workbooks);
+        return this with { Format = format, Fingerprint = fingerprint };
+    });
 
     /// <summary>Throws if the content has changed since the job was planned. Appends, as to a log, are allowed.</summary>
     public void ThrowIfChanged()
@@ -139,7 +107,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
                 + $"Run the job again once the file stops changing.");
         }
 
-        if (now.Length == Length && now.ModifiedTicks != Math.Abs(ModifiedTicks))
+        if (now.Length == Length && now.ModifiedTicks != ModifiedTicks)
         {
             throw new InputException(
                 $"The input file {Path} was written to while the job ran. Run the job again once the file stops changing.");
@@ -190,21 +158,24 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
 
     private bool StillBegins() => Fingerprint is { } planned && Sample(stackalloc byte[2 * SampleBytes], out _) == planned;
 
-    private T Guard<T>(Func<T> act)
+    private T Guard<T>(Func<T> act) => Guard(Path, act);
+
+    /// <summary>Reports the failures of reading a file as an <see cref="InputException"/>.</summary>
+    public static T Guard<T>(string path, Func<T> act)
     {
         try
         {
             return act();
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TableException)
         {
-            throw Unreadable(Path, e);
+            throw Unreadable(path, e);
         }
     }
 
     public static InputException Unreadable(string path, Exception e) => e switch
     {
-        StoreException => new InputException(e.Message, e),
+        StoreException or TableException => new InputException(e.Message, e),
         FileNotFoundException or DirectoryNotFoundException => new InputException($"The input file {path} does not exist any more.", e),
         UnauthorizedAccessException =>
             new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is not a file.", e),

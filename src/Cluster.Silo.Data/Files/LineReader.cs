@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Files;
 
@@ -21,8 +22,12 @@ internal sealed class LineReader : IDisposable
     private bool _ended;
     private byte? _last;
 
+    /// <param name="range">The range.</param>
+    /// <param name="bufferBytes">The usual length of a chunk.</param>
+    /// <param name="maxLineBytes">The limit of a line.</param>
+    /// <param name="takesAnyBytes">Whether a file that needs no decoding is passed on even if it is not text.</param>
     /// <exception cref="InputException">The file cannot be opened, or has changed since the job was planned.</exception>
-    public LineReader(FileRange range, int bufferBytes, int maxLineBytes)
+    public LineReader(FileRange range, int bufferBytes, int maxLineBytes, bool takesAnyBytes = false)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferBytes, 1);
         _range = range;
@@ -30,6 +35,9 @@ internal sealed class LineReader : IDisposable
         range.File.ThrowIfChanged();
         _lines = new RangeStream(range) { IsReadToEnd = true };
         _text = TextStream.Open(range, _lines);
+        if (!takesAnyBytes || range.File.Format.IsDecoded)
+            _text = range.File.Format.Validate(_text, range.File.Path, () => LineNumbers.Before(range, maxLineBytes));
+
         _buffer = new byte[bufferBytes];
     }
 
@@ -40,6 +48,7 @@ internal sealed class LineReader : IDisposable
     public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>The next chunk, valid until the next call; false at the end of the range.</summary>
+    /// <exception cref="TableException">The text is not valid, or cannot be decompressed.</exception>
     public bool TryRead(out ReadOnlySpan<byte> lines)
     {
         while (!_ended)
@@ -66,7 +75,7 @@ internal sealed class LineReader : IDisposable
     /// last LF is empty.
     /// </summary>
     public bool LastLineIsEmpty() =>
-        _last is { } last ? last == LineFeed : _range.File.Format is { CanSplit: false } || _lines.FileEndsLine();
+        _last is { } last ? last == LineFeed : !_range.File.Format.CanSplit || _lines.FileEndsLine();
 
     public void Dispose() => _text.Dispose();
 
@@ -101,7 +110,7 @@ internal sealed class LineReader : IDisposable
     {
         if (_buffer.Length >= _maxLineBytes)
         {
-            var place = _range.File.Format is null ? $", at byte {_lines.Position - _to:N0}" : "";
+            var place = _range.File.Format.IsPlain ? $", at byte {_lines.Position - _to:N0}" : "";
             throw new InputException(
                 $"The input file {_range.File.Path} has a line longer than {_maxLineBytes:N0} bytes{place}. "
                 + "Break the line, or raise Cluster:Data:MaxLineBytes on the silos.");

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Formats;
 using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
@@ -23,7 +24,7 @@ internal sealed class RangeStream : ReadStream
     public RangeStream(FileRange range)
     {
         _file = range.File;
-        var format = _file.Format ?? TextFormat.Plain;
+        var format = _file.Format;
         _lineFeed = format.CanSplit ? format.LineFeed : [];
         _markBytes = format.IsCompressed ? 0 : format.MarkBytes;
         _start = Align(range.Start);

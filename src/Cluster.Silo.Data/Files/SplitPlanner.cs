@@ -57,7 +57,7 @@ internal static class SplitPlanner
     /// <summary>Divides a file into equal ranges, to avoid a small remainder. An unsplittable file is one range.</summary>
     private static IEnumerable<FileRange> Cut(InputFile file, long splitBytes)
     {
-        var pieces = file.Format is { CanSplit: false } ? 1 : Math.Max(1, ((file.Length - 1) / splitBytes) + 1);
+        var pieces = file.Format.CanSplit ? Math.Max(1, ((file.Length - 1) / splitBytes) + 1) : 1;
         for (long i = 0; i < pieces; i++)
             yield return new FileRange(file, Offset(i), Offset(i + 1));
 

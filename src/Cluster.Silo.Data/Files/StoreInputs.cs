@@ -83,6 +83,6 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
     public (FileStore Store, StoredFile File) Locate(InputFile file)
     {
         var (store, key) = stores.Resolve(file.Path);
-        return (store, new StoredFile(key, file.Length, new DateTimeOffset(Math.Abs(file.ModifiedTicks), TimeSpan.Zero), file.Version!));
+        return (store, new StoredFile(key, file.Length, new DateTimeOffset(file.ModifiedTicks, TimeSpan.Zero), file.Version!));
     }
 }

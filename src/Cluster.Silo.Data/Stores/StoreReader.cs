@@ -1,5 +1,5 @@
 using System.Buffers;
-using Cluster.Silo.Files;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Stores;
 

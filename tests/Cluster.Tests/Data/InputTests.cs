@@ -239,7 +239,7 @@ public sealed class InputTests : IDisposable
         Assert.Contains($"{Path.Combine(_folder, "pipe")} is a pipe", error.Message, StringComparison.Ordinal);
     }
 
-    private static InputFile Inspected(string path) => Assert.Single(TextInspection.Inspect([InputFile.Of(path)], null));
+    private static InputFile Inspected(string path) => InputFile.Of(path).Inspect(null);
 
     private string[] List(params string[] paths) =>
         [.. InputListing.List(paths).Select(file => Path.GetRelativePath(_folder, file.Path).Replace('\\', '/'))];

@@ -1,7 +1,7 @@
-using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
 using Cluster.Silo.Files;
+using Cluster.Tests.Formats;
 using CsCheck;
 
 namespace Cluster.Tests.Data;
@@ -66,15 +66,20 @@ public sealed class TextFormatTests : IDisposable
     [InlineData("utf-16BE", "你好 世界 你好\n")]
     [InlineData("utf-32", "the cat and the dog\n")]
     [InlineData("utf-32BE", "the cat and the dog\n")]
-    public void WideText_WithoutAMark_IsRecognised(string encoding, string text) =>
-        Assert.Equal(Count(Encode(text, "utf-8")).Sha256, Count(Encode(text, encoding)).Sha256);
+    public void WideText_WithoutAMark_IsRefused_UntilItsEncodingIsNamed(string encoding, string text)
+    {
+        var error = Assert.Throws<InputException>(() => Count(Encode(text, encoding), words: WordDefinition.Unicode));
+
+        Assert.Contains("is not utf-8 text", error.Message, StringComparison.Ordinal);
+        Assert.Equal(Count(Encode(text, "utf-8")).Sha256, Count(Encode(text, encoding), encoding).Sha256);
+    }
 
     [Theory]
     [InlineData("one\0two\0three\0")]
     [InlineData("abc\0def\0")]
     [InlineData("\0\0\0\0")]
     [InlineData("a\0 b")]
-    public void Utf8_WithNulsInIt_StaysUtf8(string text) =>
+    public void Bytes_WithNuls_AreCountedAsTheyAre(string text) =>
         Assert.Equal(text.Split(' ').Order(StringComparer.Ordinal), Count(Encoding.UTF8.GetBytes(text)).Top.Select(entry => entry.Key));
 
     [LongestFact]
@@ -103,16 +108,16 @@ public sealed class TextFormatTests : IDisposable
     {
         var text = Encode((isMarked ? "\uFEFF" : "") + Text, encoding);
 
-        Check(Count(Gzip(text)));
-        Check(Count([.. Gzip(text[..20]), .. Gzip(text[20..])]));
-        Assert.Equal(0, Count(Gzip([])).Total);
+        Check(Count(Packed.Gzip(text)));
+        Check(Count([.. Packed.Gzip(text[..20]), .. Packed.Gzip(text[20..])]));
+        Assert.Equal(0, Count(Packed.Gzip([])).Total);
     }
 
     [Fact]
     public void Gzip_OfAnyLength_IsReadToItsEnd() => Gen.Select(Gen.Byte[97, 122].Array[0, 30_000], Gen.Int[1, 3]).Sample(
         (letters, members) =>
         {
-            var member = Gzip(letters);
+            var member = Packed.Gzip(letters);
             Assert.Equal(letters.Length > 0 ? 1 : 0, Count([.. Enumerable.Repeat(member, members).SelectMany(bytes => bytes)]).Total);
         },
         iter: 200,
@@ -121,7 +126,7 @@ public sealed class TextFormatTests : IDisposable
     [Fact]
     public void Gzip_ThatIsDamagedOrCutOff_IsRefused_ByName()
     {
-        var whole = Gzip(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 5000).Select(i => $"word{i * 7919 % 10007} "))));
+        var whole = Packed.Gzip(Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, 5000).Select(i => $"word{i * 7919 % 10007} "))));
         byte[] damaged = [.. whole];
         damaged[^6] ^= 0x55;
 
@@ -134,47 +139,18 @@ public sealed class TextFormatTests : IDisposable
     }
 
     [Theory]
-    [InlineData("504B0304", "a zip archive", "Extract its text first")]
-    [InlineData("FD377A585A00", "compressed with xz", "unxz")]
-    [InlineData("425A6839314159265359", "compressed with bzip2", "bunzip2")]
-    [InlineData("377ABCAF271C", "a 7z archive", "7z x")]
-    [InlineData("526172211A07", "a rar archive", "unrar x")]
-    [InlineData("04224D18", "compressed with lz4", "unlz4")]
-    public void File_ThatIsAnotherArchive_IsRefused_WithTheRemedy(string magic, string what, string remedy)
+    [InlineData("504B030414000000")]
+    [InlineData("FD377A585A00")]
+    public void Archive_IsRefusedAsText_ButItsBytesCanBeCounted(string signature)
     {
-        byte[] file = [.. Convert.FromHexString(magic), .. "the rest"u8];
+        byte[] file = [.. Convert.FromHexString(signature), .. " the rest"u8];
 
-        foreach (var content in new[] { file, Gzip(file) })
+        foreach (var content in new[] { file, Packed.Gzip(file) })
         {
-            var error = Assert.Throws<InputException>(() => Count(content));
-            Assert.Contains($"{Path.Combine(_folder, "text")} is {what}", error.Message, StringComparison.Ordinal);
-            Assert.Contains(remedy, error.Message, StringComparison.Ordinal);
+            var error = Assert.Throws<InputException>(() => Count(content, words: WordDefinition.Text));
+            Assert.Contains($"Line 1 of {Path.Combine(_folder, "text")} is not utf-8 text", error.Message, StringComparison.Ordinal);
+            Assert.Equal(3, Count(content).Total);
         }
-    }
-
-    [Fact]
-    public void File_ThatIsATarArchive_IsRefused()
-    {
-        using var tar = new MemoryStream();
-        System.Formats.Tar.TarFile.CreateFromDirectory(
-            Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName, tar, includeBaseDirectory: true);
-
-        Assert.Contains("a tar archive", Assert.Throws<InputException>(() => Count(Gzip(tar.ToArray()))).Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Plan_ForSilosThatCannotDecode_HasATimeOfChangeThatTheyRefuse_AndTheirNumbersOfSplits()
-    {
-        File.WriteAllBytes(Path.Combine(_folder, "a.gz"), Gzip(Encoding.UTF8.GetBytes(Text)));
-        File.WriteAllText(Path.Combine(_folder, "b"), Text, Encoding.Unicode);
-        File.WriteAllText(Path.Combine(_folder, "c"), Text, Encoding.UTF8);
-
-        var files = TextInspection.Inspect(
-            InputListing.List([_folder], TestContext.Current.CancellationToken), null, TestContext.Current.CancellationToken);
-
-        Assert.Equal(["b", "c", "a.gz"], files.Select(file => Path.GetFileName(file.Path)));
-        Assert.Equal([true, false, true], files.Select(file => file.ModifiedTicks < 0));
-        Assert.All(files, file => file.ThrowIfChanged());
     }
 
     [Fact]
@@ -186,30 +162,27 @@ public sealed class TextFormatTests : IDisposable
         StringComparison.Ordinal);
 
     [Theory]
-    [InlineData(Text, "windows-1252", null, true)]
-    [InlineData("你好 世界 你好", "gbk", null, true)]
-    [InlineData(Text, "windows-1252", "gbk", true)]
-    [InlineData(Text, "windows-1252", "windows-1252", false)]
-    [InlineData(Text, "utf-8", null, false)]
-    [InlineData(Text, "utf-16", null, false)]
-    [InlineData("plain ASCII", "utf-8", "gbk", false)]
-    public void Check_OfText_FindsTheWrongEncoding(string text, string encoding, string? declared, bool isGarbled)
+    [InlineData("utf-8", "FF")]
+    [InlineData("utf-8", "E8A9")]
+    [InlineData("utf-16", "00D8")]
+    [InlineData("gbk", "817F")]
+    public void Text_WithOneDamagedCharacter_IsRefusedWithItsLine_UnlessLossy(string encoding, string damage)
     {
-        var bytes = Encode(text, encoding);
-        var read = declared is null ? TextDetection.EncodingOf(bytes, null).Encoding : TextEncodings.Find(declared)!;
-        var isDecoded = !TextEncodings.IsUtf8(read);
+        byte[] text = [.. Encode(string.Concat(Enumerable.Repeat("詩\n", 50)), encoding), .. Convert.FromHexString(damage)];
 
-        Assert.Equal(isGarbled, TextCheck.IsGarbled(isDecoded ? Encoding.UTF8.GetBytes(read.GetString(bytes)) : bytes, isDecoded));
+        var error = Assert.Throws<InputException>(() => Count(text, encoding, WordDefinition.Unicode));
+
+        Assert.Contains($"Line 51 of {Path.Combine(_folder, "text")}", error.Message, StringComparison.Ordinal);
+        var lossy = Count(text, $"{encoding}-lossy", WordDefinition.Unicode);
+        Assert.Equal([new("詩", 50), new("\uFFFD", 1)], lossy.Top);
     }
 
-    [Fact]
-    public void Check_OfMuchTextWithOneBadByte_ToleratesIt()
-    {
-        byte[] text = [.. Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("詩 ", 200_000))), 0xFF];
-
-        Assert.False(TextCheck.IsGarbled(text.AsSpan(^50_000..), isDecoded: false));
-        Assert.False(TextCheck.IsGarbled(text, isDecoded: false));
-    }
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("gb18030")]
+    public void Text_WithAReplacementCharacter_IsValid(string encoding) =>
+        Assert.Equal([new("\uFFFD", 1)], Count(Encode("\uFFFD", encoding), encoding, WordDefinition.Unicode).Top);
 
     private static void Check(JobResult result)
     {
@@ -218,16 +191,7 @@ public sealed class TextFormatTests : IDisposable
         Assert.Equal(6, result.Total);
     }
 
-    private static byte[] Encode(string text, string encoding) => TextEncodings.Find(encoding)!.GetBytes(text);
-
-    private static byte[] Gzip(byte[] content)
-    {
-        using var compressed = new MemoryStream();
-        using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal))
-            gzip.Write(content);
-
-        return compressed.ToArray();
-    }
+    private static byte[] Encode(string text, string encoding) => Packed.EncodingOf(encoding).GetBytes(text);
 
     private JobResult Count(byte[] content, string? encoding = null, WordDefinition words = WordDefinition.Ascii, long splitBytes = 7)
     {

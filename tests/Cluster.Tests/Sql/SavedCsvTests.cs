@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Sql;
+using Cluster.Tests.Formats;
 
 namespace Cluster.Tests.Sql;
 
@@ -67,13 +68,62 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
 
     [LongTheory]
     [InlineData("city;units\nOslo;1,200\nRome;7\n", "Column 'units' has '1,200' in line 2 of sales.csv")]
-    [InlineData(German, "sales.csv, line 2: the text is not UTF-8")]
+    [InlineData(German, "Line 2 of sales.csv is not utf-8 text")]
     [InlineData("city;amount;units\nOslo;1,5;1\nRome;2,5;2\nas of May\n", "Line 4 of sales.csv has 1 field")]
     public async Task File_ThatNeedsAGuess_IsRefusedWithTheCause(string text, string cause)
     {
         File.WriteAllText(_folder.File("sales.csv"), text, Encoding.Latin1);
 
         Assert.Contains(cause, (await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync("FROM 'sales.csv'"))).Message);
+    }
+
+    [LongTheory]
+    [InlineData("csv", "n\n1\n2\n")]
+    [InlineData("jsonl", "{\"n\":1}\n{\"n\":2}\n")]
+    public async Task CompressedFile_ThatIsCutOff_FailsADividedQuery(string ending, string text)
+    {
+        var whole = Packed.Gzip(Encoding.UTF8.GetBytes(text));
+        foreach (var number in Enumerable.Range(10, 40))
+            File.WriteAllBytes(_folder.File($"{number}.{ending}.gz"), whole);
+        var query = $"SELECT sum(n)::INT FROM '*.{ending}.gz'";
+        var table = await AskAsync(query);
+        Assert.Equal((120, true), (table.Rows[0][0], table.Plan!.IsSplit));
+
+        // The file is beyond those that are sampled.
+        File.WriteAllBytes(_folder.File($"49.{ending}.gz"), [.. whole, .. whole[..5]]);
+
+        Assert.Contains($"49.{ending}.gz is damaged", (await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query))).Message);
+    }
+
+    [LongTheory]
+    [InlineData("csv", "city\nKöln\n")]
+    [InlineData("json", "{\"city\":\"Köln\"}\n")]
+    public async Task File_InAnotherEncoding_KeepsItsNameAndPartitions(string ending, string text)
+    {
+        Directory.CreateDirectory(_folder.File("year=2023"));
+        Directory.CreateDirectory(_folder.File("year=2024"));
+        File.WriteAllText(_folder.File($"year=2023/a.{ending}"), text, Encoding.Latin1);
+        File.WriteAllText(_folder.File($"year=2024/a.{ending}"), text, Encoding.UTF8);
+
+        foreach (var option in new[] { "encoding = 'cp1252'", "ENCODING := 'latin-1'" })
+        {
+            var table = await AskAsync(
+                $"SELECT city, year, parse_path(filename)[-2:] FROM read_{ending}('*/a.{ending}', {option}) ORDER BY 2");
+
+            Assert.Equal(
+                [$"Köln 2023 year=2023,a.{ending}", $"Köln 2024 year=2024,a.{ending}"],
+                table.Rows.Select(row => $"{row[0]} {row[1]} {string.Join(',', (IEnumerable<object>)row[2]!)}"));
+        }
+    }
+
+    [LongFact]
+    public async Task Encoding_BesideOtherOptions_IsLeftToDuckDb()
+    {
+        File.WriteAllBytes(_folder.File("a.csv"), Encoding.Unicode.GetBytes("city\nKöln\n"));
+
+        Assert.Equal("Köln", (await AskAsync("FROM read_csv('a.csv', header = true, encoding = 'utf-16')")).Rows[0][0]);
+        var error = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync("FROM read_csv('a.csv', header = true, encoding = 'gbk')"));
+        Assert.Contains("give no other option", error.Message);
     }
 
     private Task<SqlTable> AskAsync(string text)

@@ -20,9 +20,6 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
 
     public SegmentSet? Output { get; private set; }
 
-    /// <summary>For a map task: the input that was invalid in its encoding.</summary>
-    public IReadOnlyList<GarbledText>? Garbled { get; set; }
-
     /// <inheritdoc cref="TaskReport.Warnings"/>
     public IReadOnlyList<string>? Warnings { get; set; }
 
@@ -99,7 +96,6 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
         IsFatal = IsFatal,
         Lost = _lost.ToArray(),
         Result = Result,
-        Garbled = Garbled,
         Warnings = Warnings,
     };
 

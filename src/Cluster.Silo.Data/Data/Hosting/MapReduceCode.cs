@@ -36,8 +36,11 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
     }
 
     public override (IReadOnlyList<InputFile> Files, JobTables? Tables) ListInputs(
-        StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken) =>
-            (TextInspection.Inspect(InputListing.List(Spec.Paths, stores, cancellationToken), Spec.Encoding, cancellationToken), null);
+        StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken)
+    {
+        var listed = InputListing.List(Spec.Paths, stores, cancellationToken);
+        return (StoreInputs.InspectAll(listed, file => file.Inspect(Spec.Encoding), cancellationToken), null);
+    }
 
     public override SplitMap CreateMap(int split, TaskTables? tables) => new LineMap(CreateMapper(mapper), maxLineBytes);
 

@@ -18,7 +18,6 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
             return;
         }
 
-        task.Garbled = done.Garbled.Count > 0 ? done.Garbled.ToArray() : null;
         task.Warnings = done.Warnings.Count > 0 ? done.Warnings.Concat(task.Warnings ?? []).ToArray() : task.Warnings;
         task.SetDone(output, output.Bytes);
         job.Services.Telemetry.Mapped(split.Bytes, output.SpilledBytes);

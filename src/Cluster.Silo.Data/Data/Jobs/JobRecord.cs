@@ -62,7 +62,7 @@ internal sealed record JobRecord
     public bool IsFinal => State is JobState.Succeeded or JobState.Failed or JobState.Cancelled;
 
     public static JobRecord? Read(StoredDocument document) =>
-        document.Json is { } json ? JsonSerializer.Deserialize<JobRecord>(JobMigration.Apply(json)) : null;
+        document.Json is { } json ? JsonSerializer.Deserialize<JobRecord>(JobFilesMigration.Apply(JobMigration.Apply(json))) : null;
 
     public void WriteTo(StoredDocument document) => document.Json = JsonSerializer.Serialize(this);
 }

@@ -65,18 +65,10 @@ internal sealed record TaskReport
     [Id(8)]
     public WrittenResult? Result { get; init; }
 
-    /// <summary>For a finished map task: the input that was invalid in its encoding.</summary>
-    [Id(9)]
-    public IReadOnlyList<GarbledText>? Garbled { get; init; }
-
     /// <summary>For a finished map task: warnings about the records that it read.</summary>
     [Id(10)]
     public IReadOnlyList<string>? Warnings { get; init; }
 }
-
-/// <summary>The size of a file's chunks that contained text invalid in its encoding.</summary>
-[GenerateSerializer, Immutable, Alias("Cluster.Data.GarbledText")]
-internal readonly record struct GarbledText([property: Id(0)] string Path, [property: Id(1)] long Bytes);
 
 /// <summary>The state of a task attempt on its silo.</summary>
 internal enum TaskState

@@ -1,7 +1,6 @@
 using Cluster.Data;
 using Cluster.Formats;
 using Cluster.Silo.Data.Blocks;
-using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 
@@ -11,14 +10,13 @@ namespace Cluster.Silo.Data.Pairs;
 internal abstract class SplitMap(int maxLineBytes)
 {
     private const int BufferBytes = 256 * 1024;
-    private readonly List<GarbledText> _garbled = [];
     private readonly List<string> _warnings = [];
-
-    /// <summary>The input that was invalid in its encoding.</summary>
-    public IReadOnlyList<GarbledText> Garbled => _garbled;
 
     /// <summary>Warnings about the records that a pipeline read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>Whether the lines need not be text.</summary>
+    protected virtual bool TakesAnyBytes => false;
 
     /// <summary>
     /// Returns the output, which the caller must dispose. <paramref name="read"/> receives byte counts that sum to the split's length.
@@ -105,26 +103,20 @@ internal abstract class SplitMap(int maxLineBytes)
 
     private void MapLines(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
     {
-        using var reader = new LineReader(range, BufferBytes, maxLineBytes);
+        using var reader = new LineReader(range, BufferBytes, maxLineBytes, TakesAnyBytes);
         _warnings.AddRange(reader.Warnings.Select(WorkbookWarning.WithRemedy));
-        var isDecoded = range.File.Format is { IsUtf8: false };
         long before = 0;
-        long garbled = 0;
         BeginRange(range);
         while (reader.TryRead(out var lines))
         {
             Map(lines, combiner);
             var now = Math.Clamp(reader.BytesRead, before, range.Length);
-            garbled += TextCheck.IsGarbled(lines, isDecoded) ? now - before : 0;
             read(now - before);
             before = now;
             cancellationToken.ThrowIfCancellationRequested();
         }
 
         EndRange();
-        if (garbled > 0)
-            _garbled.Add(new GarbledText(range.File.Path, garbled));
-
         if (range.EndsFile)
             EndFile(reader.LastLineIsEmpty(), combiner);
 
@@ -136,6 +128,8 @@ internal abstract class SplitMap(int maxLineBytes)
 /// <summary>Passes the lines of a split to a <see cref="Mapper"/>.</summary>
 internal sealed class LineMap(Mapper mapper, int maxLineBytes) : SplitMap(maxLineBytes)
 {
+    protected override bool TakesAnyBytes => mapper is WordCountMapper { CountsBytes: true };
+
     protected override void Map(ReadOnlySpan<byte> lines, Combiner combiner) => mapper.Map(lines, combiner);
 
     protected override void EndFile(bool lastLineIsEmpty, Combiner combiner) => mapper.EndFile(lastLineIsEmpty, combiner);

@@ -1,4 +1,5 @@
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 
@@ -33,20 +34,20 @@ internal static class PipelineInputs
             var listed = tables.GetValueOrDefault(source) ?? Inspect(kind, settings, stores, cancellationToken);
             foreach (var file in StoreInputs.InspectAll(listed, one => KeepWhole(one, kind, settings, maxLineBytes), cancellationToken))
             {
-                var known = files.GetValueOrDefault((file.Path, file.Format?.Sheet));
+                var known = files.GetValueOrDefault((file.Path, file.Format.Sheet));
                 if (known is not null && known.IsParquet != file.IsParquet)
                 {
                     throw new InputException(
                         $"The input file {file.Path} is read twice, as Parquet and as text. It can be one of them only.");
                 }
 
-                if (known is not null && CodePageOf(known) != CodePageOf(file))
+                if (known is not null && (known.Format.CodePage, known.Format.IsLossy) != (file.Format.CodePage, file.Format.IsLossy))
                 {
                     throw new InputException(
                         $"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
                 }
 
-                files[(file.Path, file.Format?.Sheet)] = (known is { Format.CanSplit: false } ? known : file) with
+                files[(file.Path, file.Format.Sheet)] = (known is { Format.CanSplit: false } ? known : file) with
                 {
                     Sources = (known?.Sources ?? 0) | (1u << source),
                     PartitionValues = file.PartitionValues ?? known?.PartitionValues,
@@ -59,15 +60,13 @@ internal static class PipelineInputs
         return [.. files.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
     }
 
-    private static int CodePageOf(InputFile file) => (file.Format ?? TextFormat.Plain).CodePage;
-
     /// <summary>Keeps a file from being split if a value in it has a line break.</summary>
     private static InputFile KeepWhole(InputFile file, string kind, SourceSettings settings, int maxLineBytes)
     {
-        var isWhole = settings.Csv is { } csv
+        var isWhole = InputFile.Guard(file.Path, () => settings.Csv is { } csv
             ? csv.HasLineBreaks || CsvBreaks.Shows(file, maxLineBytes)
-            : kind == Json && file.Format is not { CanSplit: false } && !JsonLayout.IsLines(file);
-        return isWhole ? file with { Format = (file.Format ?? TextFormat.Plain) with { CanSplit = false } } : file;
+            : kind == Json && file.Format.CanSplit && !JsonLayout.IsLines(file));
+        return isWhole ? file with { Format = file.Format with { CanSplit = false } } : file;
     }
 
     private static IReadOnlyList<InputFile> Inspect(
@@ -76,8 +75,9 @@ internal static class PipelineInputs
         var all = kind == Text
             ? InputListing.List([settings.Path], stores, cancellationToken)
             : InputListing.ListTable([settings.Path], stores, cancellationToken);
-        return settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path)
-            : settings.Csv is not null ? TextInspection.InspectTable(all, settings.Encoding, settings.Csv.Sheet, cancellationToken)
-            : TextInspection.Inspect(all, settings.Encoding, cancellationToken);
+        var workbooks = settings.Csv is { } csv ? new SheetChoice(csv.Sheet) : null;
+        return settings.IsParquet
+            ? ParquetFiles.Inspect(all, settings.Path)
+            : StoreInputs.InspectAll(all, file => file.Inspect(settings.Encoding, workbooks), cancellationToken);
     }
 }

@@ -182,7 +182,6 @@ internal sealed partial class JobTracker
                 task.State = TrackedTaskState.Done;
                 task.OutputBytes = report.OutputBytes;
                 task.Result = report.Result;
-                task.Garbled = report.Garbled;
                 task.Warnings = report.Warnings;
                 break;
             case TaskState.Ready when task.State == TrackedTaskState.Running:

@@ -31,8 +31,6 @@ internal sealed class TrackedTask(TaskId id)
 
     public WrittenResult? Result { get; set; }
 
-    public IReadOnlyList<GarbledText>? Garbled { get; set; }
-
     /// <inheritdoc cref="TaskReport.Warnings"/>
     public IReadOnlyList<string>? Warnings { get; set; }
 
@@ -49,7 +47,6 @@ internal sealed class TrackedTask(TaskId id)
         OutputBytes = 0;
         Shuffled = false;
         Result = null;
-        Garbled = null;
         Warnings = null;
     }
 }

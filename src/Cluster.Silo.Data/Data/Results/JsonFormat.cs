@@ -1,5 +1,5 @@
+using System.Text;
 using System.Text.Unicode;
-using Cluster.Silo.Data.Words;
 using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Results;
@@ -19,16 +19,7 @@ internal sealed class JsonFormat : IPairFormat
         writer.Write(_any ? ",\n"u8 : "\n"u8);
         _any = true;
         writer.Write("{\"key\":\""u8);
-        if (Utf8.IsValid(key))
-        {
-            Escape(writer, key);
-        }
-        else
-        {
-            var repaired = new byte[Utf8Repair.MaxLength(key.Length)];
-            Escape(writer, repaired.AsSpan(0, Utf8Repair.Repair(key, repaired)));
-        }
-
+        Escape(writer, Utf8.IsValid(key) ? key : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(key)));
         writer.Write("\",\"value\":"u8);
         writer.Write(value);
         writer.Write((byte)'}');

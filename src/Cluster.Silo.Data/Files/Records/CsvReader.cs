@@ -64,7 +64,7 @@ internal sealed class CsvReader<T> : RecordReader
     public override void Read(ReadOnlySpan<byte> lines)
     {
         var quotes = lines.Count(Quote);
-        if (quotes > 0 && _range.File.Format is not { CanSplit: false })
+        if (quotes > 0 && _range.File.Format.CanSplit)
             ThrowIfLineBreaks(lines);
 
         if (_text.Length - _length < lines.Length)
@@ -189,7 +189,7 @@ internal sealed class CsvReader<T> : RecordReader
         }
 
         var file = _range.File;
-        var isWorkbook = file.Format is { IsWorkbook: true };
+        var isWorkbook = file.Format.Container == TextContainer.Workbook;
         var options = isWorkbook ? _options with { Separator = ',', DecimalComma = false } : _options;
         var partitions = HivePartitions.Of(file.Path);
         var folders = Array.ConvertAll(_names, name => FolderColumns.Find(partitions, name));
@@ -282,7 +282,7 @@ internal static class CsvBreaks
     /// <summary>Whether a file's first mebibyte has such a value.</summary>
     public static bool Shows(InputFile file, int maxLineBytes)
     {
-        if (file.Format is { CanSplit: false } || file.Length == 0)
+        if (!file.Format.CanSplit || file.Length == 0)
             return false;
 
         using var reader = new LineReader(new FileRange(file, 0, Math.Min(LookBytes, file.Length)), LookBytes, maxLineBytes);

@@ -32,7 +32,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         _range = range;
         _line = _retryAt = 0;
         _state = new JsonReaderState(Document);
-        _isDocument = isGrowing || range.File.Format is not { CanSplit: false } ? false : null;
+        _isDocument = isGrowing || range.File.Format.CanSplit ? false : null;
         _partitions = PartitionsOf(range.File.Path);
         _pending.ResetWrittenCount();
     }

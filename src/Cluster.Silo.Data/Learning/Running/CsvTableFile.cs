@@ -13,7 +13,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     /// <summary>Rows that another silo has already read. If set, they are used instead of the file's text.</summary>
     public byte[]? Lines { get; init; }
 
-    public bool IsOnePart => IsJson || !CanSeek(File);
+    public bool IsOnePart => IsJson || !File.Format.IsPlain;
 
     private bool IsJson => JsonText.IsJson(File.Path);
 
@@ -22,30 +22,33 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     {
         if (JsonText.IsJson(file.Path))
         {
-            var names = JsonText.Names(() => OpenText(file, 0), file.Path, cancellationToken);
+            var names = JsonText.Names(Open, file.Path, cancellationToken);
             return names.Length > 0
                 ? new CsvTableFile(file, new CsvDialect((byte)',', HasHeader: true, names), new CsvStart(0, 1))
                 : throw new TableException($"{file.Path} has no rows.");
         }
 
-        using var text = OpenText(file, 0);
+        using var text = Open();
         var sample = new byte[CsvDetection.SampleBytes];
         var length = text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false);
         if (text is WorkbookText)
             settings = settings with { Separator = (byte)',' };
         var (dialect, start) = CsvDetection.Detect(sample.AsSpan(0, length), settings, file.Path);
         return new CsvTableFile(file, dialect, start);
+
+        Stream Open() => file.Format.Validate(OpenText(file, 0), file.Path);
     }
 
     public override SurveyedFile Surveyed(CsvSettings settings)
     {
-        var hasFixedDecimalPoint = IsJson || File.Format is { IsWorkbook: true } || Dialect.Graph?.Size is not null;
+        var hasFixedDecimalPoint = IsJson || File.Format.Container == TextContainer.Workbook || Dialect.Graph?.Size is not null;
         return new(File.Path, Dialect.Separator, hasFixedDecimalPoint ? false : settings.DecimalComma);
     }
 
     public override IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken)
     {
-        using var text = OpenRows(Start.Offset);
+        // This pass reads all rows, so later ones need not validate them. JSON was validated when its names were read.
+        using var text = IsJson ? OpenRows(0) : File.Format.Validate(OpenRows(Start.Offset), File.Path, () => Start.Line - 1);
         warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
         // A compressed or transcoded file is not seekable, so it forms one part.
         return CsvPart.Cut(text, File.Path, Dialect, Start, IsOnePart ? null : bytes, warnings, cancellationToken)
@@ -91,12 +94,10 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         return $"line {reader.Line} of {File.Path}";
     }
 
-    private static bool CanSeek(InputFile file) => file.Format is null or { IsUtf8: true };
-
     private static Stream OpenText(InputFile file, long offset)
     {
         file.ThrowIfChanged();
-        if (!CanSeek(file))
+        if (!file.Format.IsPlain)
         {
             var all = new FileRange(file, 0, file.Length);
             var text = TextStream.Open(all, new RangeStream(all));
@@ -107,7 +108,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         }
 
         var bytes = file.OpenUnbuffered();
-        bytes.Position = offset + (file.Format?.MarkBytes ?? 0);
+        bytes.Position = offset + file.Format.MarkBytes;
         return bytes;
     }
 

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Shared;
-using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 

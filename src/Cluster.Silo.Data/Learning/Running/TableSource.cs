@@ -184,11 +184,11 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     private static IEnumerable<InputFile> List(ReadTask task, StoreInputs stores, CancellationToken cancellationToken)
     {
         var listed = InputListing.ListTable(task.Paths, stores, cancellationToken);
-        var isParquet = StoreInputs.InspectAll(listed, ParquetFiles.IsParquet, cancellationToken);
-        var parquet = listed.Where((_, i) => isParquet[i]).ToList();
-        return TextInspection.InspectTable([.. listed.Except(parquet)], task.Options.Encoding, task.Options.Sheet, cancellationToken)
-            .Concat(parquet.Select(file => file with { IsParquet = true }))
-            .OrderBy(file => file.Path, StringComparer.Ordinal);
+        var workbooks = new SheetChoice(task.Options.Sheet);
+        return StoreInputs.InspectAll(listed, Inspect, cancellationToken).OrderBy(file => file.Path, StringComparer.Ordinal);
+
+        InputFile Inspect(InputFile file) =>
+            ParquetFiles.IsParquet(file) ? file with { IsParquet = true } : file.Inspect(task.Options.Encoding, workbooks);
     }
 
     // A folder that every path names explicitly, as in /runs/seed=1/train.csv, is the table's location and not a feature.

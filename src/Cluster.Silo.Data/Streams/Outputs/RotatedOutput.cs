@@ -1,4 +1,4 @@
-using System.Text;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Files;
 
@@ -18,7 +18,7 @@ internal sealed record RotatedOutput(string Name, DateTime Modified, byte[]? Tai
             .Where(name => !RotatedLogs.IsCompressed(name) || !File.Exists(Path.ChangeExtension(name, null)));
         foreach (var name in generations.OrderByDescending(File.GetLastWriteTimeUtc))
         {
-            using var file = TextFile.Open(name, Encoding.UTF8, workbooks: null);
+            using var file = TextFile.Open(name, TextFormat.Plain, workbooks: null);
             if (file.Read(0, 1).Length > 0)
             {
                 var reaches = from == 0 || file.Read(from - 1, 1).Length > 0;

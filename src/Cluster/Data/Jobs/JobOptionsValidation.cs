@@ -1,4 +1,5 @@
 using Cluster.Data.Pipelines;
+using Cluster.Shared;
 
 namespace Cluster.Data;
 
@@ -94,11 +95,11 @@ internal static class JobOptionsValidation
     private static void CheckPath(string? path, string option) =>
         Check(IsAbsolute(path), option, $"The path '{path}' must be absolute, since silos have their own working directories.");
 
-    private static void CheckEncoding(string? encoding, string option) => Check(
-        encoding is null || TextEncodings.Find(encoding) is not null,
-        option,
-        $"The encoding '{encoding}' is not known. "
-            + $"Names are, for example, utf-8, utf-16, windows-1252, iso-8859-15, gbk, big5, shift_jis and euc-kr.");
+    private static void CheckEncoding(string? encoding, string option)
+    {
+        if (encoding is not null)
+            Check(TextEncodings.Find(encoding, out _) is not null, option, TextEncodings.Unknown(encoding));
+    }
 
     private static void CheckWords(WordCountOptions words)
     {

@@ -20,7 +20,7 @@ internal static class LocalCount
         using (folder)
         {
             var spec = JobSpecs.Of(options);
-            var files = TextInspection.Inspect(InputListing.List(spec.Paths), spec.Encoding);
+            var files = InputListing.List(spec.Paths).Select(file => file.Inspect(spec.Encoding)).ToList();
             var reducer = new WordCountReducer();
             var merges = Enumerable.Range(0, partitions).Select(_ => new ReduceMerge(reducer, blocks, tables, limits.TableBytes)).ToList();
             foreach (var split in SplitPlanner.Plan(files, splitBytes))

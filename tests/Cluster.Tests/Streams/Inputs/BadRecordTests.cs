@@ -2,6 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
 using Cluster.Silo.Files;
+using Cluster.Tests.Formats;
 
 namespace Cluster.Tests.Streams.Inputs;
 
@@ -107,14 +108,36 @@ public sealed class BadRecordTests : IDisposable
     [InlineData(null, new byte[] { 0xC3 })]
     [InlineData("shift_jis", new byte[] { 0x81, 0x20 })]
     [InlineData("utf-16", new byte[] { 0x00, 0xD8 })]
-    public async Task Line_WithInvalidBytes_IsReadAsInJobs_WithAWarning(string? encoding, byte[] invalid)
+    public async Task Line_WithInvalidBytes_IsBad_UnlessTheEncodingIsLossy(string? encoding, byte[] invalid)
     {
-        var written = TextEncodings.Find(encoding ?? "utf-8")!;
+        var written = Packed.EncodingOf(encoding ?? "utf-8");
         File.WriteAllBytes(_folder.File("a.log"), [.. written.GetBytes("one\n"), .. invalid, .. written.GetBytes("x\nthree\n")]);
         await using var run = _folder.Lines("a.log", encoding);
+        await using var lossy = _folder.Lines("a.log", $"{encoding ?? "utf-8"}-lossy");
 
-        Assert.Equal(["one", "\uFFFDx", "three"], await _folder.ReadAsync(run));
-        Assert.Contains(_folder.Log.Lines, line => line.Contains($"{_folder.File("a.log")} has bytes that are not in its encoding"));
+        Assert.Equal(["one"], await _folder.ReadAsync(run));
+        await run.RestartAsync();
+        Assert.Empty(await _folder.ReadAsync(run));
+        Assert.StartsWith($"Line 2 of {_folder.File("a.log")} is not {written.WebName} text. Set the encoding", run.Bad?.Error);
+        run.Readers.Single().PassBad();
+        Assert.Equal(["three"], await _folder.ReadAsync(run));
+        Assert.Equal(["one", "\uFFFDx", "three"], await _folder.ReadAsync(lossy));
+    }
+
+    /// <summary>Release 0.5.0 read such a file as if its encoding were named.</summary>
+    [Fact]
+    public async Task Utf16_WithoutAMark_IsBad_AlsoFromAPositionWithinIt()
+    {
+        File.WriteAllBytes(_folder.File("a.log"), Encoding.Unicode.GetBytes("one\n"));
+        string? encoding = "utf-16";
+        await using var run = new SourceRun<string>(() => _folder.Source("a.log", encoding));
+        Assert.Equal(["one"], await _folder.ReadAsync(run));
+
+        File.AppendAllBytes(_folder.File("a.log"), Encoding.Unicode.GetBytes("two\n"));
+        await run.RestartAsync(() => encoding = null);
+
+        Assert.Empty(await _folder.ReadAsync(run));
+        Assert.Contains($"Line 2 of {_folder.File("a.log")} is not utf-8 text", run.Bad?.Error);
     }
 
     [Fact]

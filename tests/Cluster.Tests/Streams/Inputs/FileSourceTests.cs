@@ -6,6 +6,7 @@ using Cluster.Silo;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
+using Cluster.Tests.Formats;
 using Cluster.Tests.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -173,7 +174,7 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task FileThatIsNoText_IsLeftOut_AndNamed()
+    public async Task Log_InAnotherCompression_IsLeftOut_AndNamed()
     {
         File.WriteAllText(Log, "one\n");
         File.WriteAllBytes(_folder.File("app.log.1.xz"), [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0]);
@@ -181,7 +182,7 @@ public sealed class FileSourceTests : IDisposable
         await using var run = Lines(_folder.Path);
 
         Assert.Equal(["one"], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains("1.xz is compressed with xz. Decompress it first: unxz. It is left out."));
+        Assert.Contains(_log.Lines, line => line.Contains("1.xz is compressed, but not with gzip or zstd. It is left out."));
     }
 
     [Theory]
@@ -191,7 +192,7 @@ public sealed class FileSourceTests : IDisposable
     [InlineData("windows-1252", "windows-1252")]
     public async Task Text_InAnyEncoding_IsReadAsItGrows(string encoding, string? declared)
     {
-        var written = TextEncodings.Find(encoding)!;
+        var written = Packed.EncodingOf(encoding);
         File.WriteAllBytes(Log, [.. declared is null ? written.GetPreamble() : [], .. written.GetBytes("Straße\ncafé")]);
         await using var run = new SourceRun<string>(() => new TextFileSource(
             new TextFiles(Log, declared), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));

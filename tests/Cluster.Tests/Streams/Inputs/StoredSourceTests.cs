@@ -1,9 +1,9 @@
-using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Inputs.Stored;
+using Cluster.Tests.Formats;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tests.Streams.Inputs;
@@ -34,7 +34,7 @@ public sealed class StoredSourceTests : IDisposable
         var encoding = Encoding.GetEncoding(encodingName);
         var text = "id;text" + string.Concat(notes.Select(note => $"\r\n{note.Id};\"{note.Text}\""));
         byte[] bytes = [.. encoding.Preamble, .. encoding.GetBytes(text)];
-        await PutAsync("city=Bonn/a.csv", isCompressed ? Gzip(bytes) : bytes);
+        await PutAsync("city=Bonn/a.csv", isCompressed ? Packed.Gzip(bytes) : bytes);
         await PutAsync("_temporary/city=Bonn/a.csv", bytes);
         await using var run = Run(new CsvLines<Note>(new CsvOptions()));
 
@@ -133,7 +133,7 @@ public sealed class StoredSourceTests : IDisposable
     public async Task File_DeletedOrCutOff_IsABadEvent_UntilItIsPutBack(bool isDeleted, string error)
     {
         var lines = Enumerable.Range(0, 50_000).Select(i => $"{i}").ToList();
-        var whole = Gzip(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
+        var whole = Packed.Gzip(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
         await using var run = Run(new TextLines());
         await PutAsync("a.gz", whole[..^1000]);
         var read = await run.ReadAsync(100);
@@ -166,13 +166,20 @@ public sealed class StoredSourceTests : IDisposable
         Assert.Equal("store://main/in/a.json, line 4", run.Readers.Single().PlaceOf(0));
     }
 
-    private static byte[] Gzip(byte[] bytes)
+    [Fact]
+    public async Task Line_ThatIsNotUtf8_CanBePassedOrCorrected()
     {
-        var packed = new MemoryStream();
-        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
-            gzip.Write(bytes);
+        await using var run = Run(new TextLines());
+        await PutAsync("a.log", Encoding.Latin1.GetBytes("one\nKöln\nthree\nKöln\n"));
 
-        return packed.ToArray();
+        Assert.Equal(["one"], await run.ReadAsync());
+        Assert.Equal("K\uFFFDln", run.Bad?.Event);
+        Assert.StartsWith("Line 2 of store://main/in/a.log is not utf-8 text", run.Bad?.Error);
+        run.Readers.Single().PassBad();
+        Assert.Equal(["three"], await run.ReadAsync());
+        await PutAsync("a.log", [.. Encoding.Latin1.GetBytes("one\nKöln\nthree\n"), .. "Köln\n"u8]);
+
+        Assert.Equal(["Köln"], await run.ReadAsync());
     }
 
     private SourceRun<T> Run<T>(LineFormat<T> format) => new(

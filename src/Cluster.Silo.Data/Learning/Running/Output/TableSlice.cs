@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Cluster.Formats;
 using Cluster.Silo.Files.Records;
 
@@ -78,15 +77,11 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
         for (var row = 0; row < Part.Range.Rows; row++)
         {
             ReadRow(reader, file);
-            var isUtf8 = Utf8.IsValid(reader.Row);
             for (var i = 0; i < columns.Length; i++)
             {
                 var place = columns[i].Index;
-                if (place >= reader.Count || reader[place].IsEmpty)
-                    continue;
-                values[i][row] = isUtf8 || Utf8.IsValid(reader[place]) ? reader.Text(place) : throw new TableException(
-                    $"Column '{columns[i].Name}' is not UTF-8 in line {reader.Line} of {file.File.Path}. "
-                    + "Give the encoding, such as windows-1252 (TableOptions.Encoding, --encoding).");
+                if (place < reader.Count && !reader[place].IsEmpty)
+                    values[i][row] = reader.Text(place);
             }
         }
         return [.. columns.Zip(values, (column, texts) => Cells.Of(column.Name, texts))];

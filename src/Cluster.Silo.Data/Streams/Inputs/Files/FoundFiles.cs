@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using System.IO.Hashing;
-using System.Text;
-using Cluster.Data;
 using Cluster.Formats;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
@@ -47,6 +45,7 @@ internal sealed class FoundFiles(
     private const int MaxOfRecord = 4 * 1024;
     private const int Attempts = 3;
     private static readonly TimeSpan ListingLifetime = TimeSpan.FromSeconds(1);
+    private readonly TextFormat _declared = InputFile.Guard(path, () => TextFormat.Of(encoding));
     private readonly Lock _lock = new();
     private readonly HashSet<string> _warned = [];
     private readonly RotatedLogs _rotated = new();
@@ -54,13 +53,6 @@ internal sealed class FoundFiles(
     private List<FoundFile> _found = [];
     private ILookup<string?, FoundFile> _parts = Array.Empty<FoundFile>().ToLookup(file => file.Part);
     private long? _scannedAt;
-
-    /// <summary>The encoding of files without a byte-order mark, or null to detect it.</summary>
-    public Encoding? Encoding { get; } = encoding is null
-        ? null
-        : TextEncodings.Find(encoding)
-            ?? throw new InputException(
-                $"This silo does not know the encoding '{encoding}'. Use a name of .NET's or Python's, as windows-1252.");
 
     /// <inheritdoc cref="LineFormat{T}.IsTable"/>
     public bool IsTable { get; init; }
@@ -74,12 +66,12 @@ internal sealed class FoundFiles(
     public static string Unfinished(string file, long line) =>
         $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file is unchanged for a minute.";
 
-    /// <exception cref="InputException">The file is missing, unreadable, forbidden or not text.</exception>
+    /// <exception cref="InputException">The file is missing, unreadable or forbidden.</exception>
     public TextFile Open(string file)
     {
         // Readers also open files beside those that the source names.
         guard?.CheckRead(file);
-        return TextFile.Open(file, Encoding, Workbooks);
+        return TextFile.Open(file, _declared, Workbooks);
     }
 
     /// <summary>Returns the files by part, least recently modified first. Returns the same object while nothing changes.</summary>
@@ -300,7 +292,7 @@ internal sealed class FoundFiles(
         }
         catch (InputException e)
         {
-            // A file that is still being written may become readable, unless it is not text. A deleted file is ignored.
+            // A file that is still being written may become readable, unless its format is the cause. A deleted file is ignored.
             var exists = File.Exists(file.Path);
             if (file.IsQuiescent && exists)
                 Warn($"{e.Message} It is left out.");

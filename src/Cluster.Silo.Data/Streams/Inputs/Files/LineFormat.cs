@@ -1,6 +1,7 @@
 using System.Text;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 

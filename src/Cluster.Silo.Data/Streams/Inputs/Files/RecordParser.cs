@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 using Cluster.Streams;
@@ -18,6 +19,7 @@ internal sealed partial class RecordParser<T>
     private const int HeadBytes = 16 * 1024;
     private const int MaxTitleRows = 20;
     private readonly LineFormat<T> _format;
+    private readonly TextFormat _text;
     private readonly string _path;
     private readonly Collector _collector = new();
     private readonly RecordReader _reader;
@@ -27,9 +29,10 @@ internal sealed partial class RecordParser<T>
     /// <summary>Whether a bad record was met just now, so that reading a whole chunk at once is likely to fail.</summary>
     private bool _sawBadRecord;
 
-    public RecordParser(LineFormat<T> format, string path, Func<int, byte[]> readHead, Action<string> warn, int maxLineBytes)
+    public RecordParser(
+        LineFormat<T> format, TextFormat text, string path, Func<int, byte[]> readHead, Action<string> warn, int maxLineBytes)
     {
-        (_format, _path) = (format, path);
+        (_format, _text, _path) = (format, text, path);
         _reader = format.CreateReader(_collector, maxLineBytes);
         (_reader.ReadHead, _reader.Warn) = (readHead, warn);
     }
@@ -43,9 +46,6 @@ internal sealed partial class RecordParser<T>
     /// <summary>The error of a line beyond the limit, for <see cref="BadEvent"/>.</summary>
     public static string TooLong(string path, int maxLineBytes) =>
         $"Line 1 of {path} is longer than {maxLineBytes:N0} bytes. Break it, or raise Cluster:Data:MaxLineBytes on the silos.";
-
-    public static string Garbled(string path) =>
-        $"The file {path} has bytes that are not in its encoding. They are read as U+FFFD. Name the file's Encoding.";
 
     /// <summary>Learns the header from the lines before a position.</summary>
     public void Resume(long position, Func<int, byte[]> readHead)
@@ -130,6 +130,9 @@ internal sealed partial class RecordParser<T>
     /// <summary>Adds all records of some lines, or none and returns the error.</summary>
     private string? Read(ReadOnlySpan<byte> lines, List<T> records)
     {
+        if (_text.ValidLength(lines) is var valid && valid < lines.Length)
+            return _text.Refusal(_path, lines[..valid].Count((byte)'\n') + 1);
+
         Begin();
         var before = records.Count;
         _collector.Records = records;
@@ -143,7 +146,7 @@ internal sealed partial class RecordParser<T>
             // The constructor of the user's type may throw anything.
             _isBegun = false;
             records.RemoveRange(before, records.Count - before);
-            return e is InputException ? e.Message : $"Line 1 of {_path} cannot be read: {e.GetType().Name}: {e.Message}";
+            return e is InputException or TableException ? e.Message : $"Line 1 of {_path} cannot be read: {e.GetType().Name}: {e.Message}";
         }
 
         // A last row without a line feed may have left a quote open.

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
@@ -32,8 +33,9 @@ internal sealed partial class RotatedLogs
         return nearest == log || !File.Exists(nearest);
     }
 
-    public static bool IsCompressed(string path) =>
-        path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
+    public static bool IsCompressed(string path) => TextFormat.CompressionOf(path) != TextContainer.None;
+
+    public static bool HasOtherCompression(string path) => Path.GetExtension(path) is ".xz" or ".bz2" or ".lz4";
 
     /// <summary>The generations of a folder's logs: there, and in the folders directly below that have no log of that name.</summary>
     public IEnumerable<string> Of(string folder, IEnumerable<string> names)

@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
-using System.Text;
-using Cluster.Data;
 using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Files;
@@ -43,42 +41,31 @@ internal sealed partial class TextFile : IDisposable
 
     /// <summary>Opens a file.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="declared">The encoding of a file without a byte-order mark, or null.</param>
-    /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
-    /// <exception cref="InputException">The file is missing, unreadable or not text.</exception>
-    public static TextFile Open(string path, Encoding? declared, SheetChoice? workbooks)
+    /// <param name="declared">The format that the user's option gives.</param>
+    /// <param name="workbooks">Which sheet to read if it is a workbook; null if workbooks are not read.</param>
+    /// <exception cref="InputException">The file is missing or unreadable, or its lines cannot be found.</exception>
+    public static TextFile Open(string path, TextFormat declared, SheetChoice? workbooks)
     {
-        var file = Guard(path, () => OpenShared(path));
+        // The rotation of a log must not stop its stream with bad events.
+        if (RotatedLogs.HasOtherCompression(path))
+            throw new InputException($"The input file {path} is compressed, but not with gzip or zstd.");
+
+        var file = InputFile.Guard(path, () => OpenShared(path));
         try
         {
-            Span<byte> sample = stackalloc byte[TextDetection.HeadBytes];
-            var head = sample[..Fill(path, file, sample, 0)];
-            var format = TextFormat.ContainerOf(head, path, workbooks);
-            if (format.IsWorkbook)
-            {
-                head = [];
-                declared = null;
-            }
-            else if (format.IsCompressed)
-            {
-                using var text = TextStream.Decompress(new HandleStream(path, file), format, path);
-                head = sample[..text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false)];
-            }
-
-            if (TextDetection.Refusal(head) is var (name, remedy))
-                throw new InputException($"The input file {path} is {name}. {remedy}");
-
-            var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
-            if (!TextEncodings.KeepsLines(encoding))
+            var head = new byte[TextFormat.HeadBytes];
+            head = head[..Fill(path, file, head, 0)];
+            var format = InputFile.Guard(path, () => declared.Detect(head, () => new HandleStream(path, file), path, workbooks));
+            if (!format.KeepsLines)
             {
                 throw new InputException(
-                    $"The input file {path} is in {encoding.WebName}, in which line breaks cannot be detected as a file grows. "
+                    $"The input file {path} is in {format.Name}, in which line breaks cannot be detected as a file grows. "
                     + $"Write it in UTF-8.");
             }
 
             var key = FileKey.Of(file)
                 ?? throw new InputException($"The input file {path} cannot be distinguished from others: its file system gives no status.");
-            return new TextFile(path, file, key, format.With(encoding, markBytes));
+            return new TextFile(path, file, key, format);
         }
         catch
         {
@@ -106,7 +93,7 @@ internal sealed partial class TextFile : IDisposable
     {
         var buffer = new byte[Format.IsCompressed ? bytes : Math.Min(bytes, RandomAccess.GetLength(_file))];
         var head = buffer.AsSpan(0, Read(buffer, Format.MarkBytes));
-        return Encoding.UTF8.GetBytes(Format.Encoding.GetString(head[..LineFeeds.EndOfLast(head, Format.LineFeed)]));
+        return Format.Decode(head[..LineFeeds.EndOfLast(head, Format.LineFeed)]).ToArray();
     }
 
     private int Decompress(Span<byte> buffer, long at)
@@ -117,10 +104,10 @@ internal sealed partial class TextFile : IDisposable
             _text = null;
 
             // A workbook needs random access. This object keeps ownership of the handle.
-            Stream bytes = Format.IsWorkbook
+            Stream bytes = Format.Container == TextContainer.Workbook
                 ? new FileStream(new SafeFileHandle(_file.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
                 : new HandleStream(Path, _file);
-            _text = TextStream.Decompress(bytes, Format, Path);
+            _text = Format.Decompress(bytes, Path);
             _textAt = 0;
             _recent.ResetWrittenCount();
         }
@@ -155,17 +142,6 @@ internal sealed partial class TextFile : IDisposable
     {
         var buffer = new byte[length];
         return buffer[..Read(buffer, at)];
-    }
-
-    /// <summary>Some lines of the text as UTF-8.</summary>
-    public ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> lines)
-    {
-        if (Format.CodePage == TextEncodings.Utf8)
-            return lines;
-
-        var encoding = (Encoding)Format.Encoding.Clone();
-        encoding.DecoderFallback = new DecoderReplacementFallback("\uFFFD");
-        return Encoding.UTF8.GetBytes(encoding.GetString(lines));
     }
 
     /// <summary>The number of line feeds before an offset.</summary>
@@ -247,18 +223,6 @@ internal sealed partial class TextFile : IDisposable
             NotPermitted or NoAccess => new UnauthorizedAccessException(),
             var error => new IOException(Marshal.GetPInvokeErrorMessage(error)),
         };
-    }
-
-    private static T Guard<T>(string path, Func<T> act)
-    {
-        try
-        {
-            return act();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw InputFile.Unreadable(path, e);
-        }
     }
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]

@@ -1,7 +1,5 @@
 using System.Buffers;
 using System.IO.Hashing;
-using System.Text;
-using System.Text.Unicode;
 using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
@@ -227,10 +225,7 @@ internal sealed class TrackedFile<T>(
 
         var line = FirstLine(file, text[..skipped]);
         lines = lines[..(isFinal ? lines.Length : LineFeeds.EndOfLast(lines, lineFeed))];
-        var decoded = file.ToUtf8(lines);
-        if (file.Format.CodePage == Encoding.UTF8.CodePage ? !Utf8.IsValid(decoded) : decoded.IndexOf("\uFFFD"u8) >= 0)
-            files.Warn(RecordParser<T>.Garbled(Progress.Path));
-
+        var decoded = file.Format.Decode(lines);
         var parser = _parser ??= CreateParser(file);
         var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
         var hasUnparsedRest = length == 0 && isEnd && !lines.IsEmpty;
@@ -275,7 +270,7 @@ internal sealed class TrackedFile<T>(
 
         Plan(end, file.Read(0, SampleBytes), last, LineFeeds.Count(text[..skipped], lineFeed) + (isWhole ? 1 : 0), lineFeed);
         return Refuse(
-            file.ToUtf8(text.Slice(skipped, SampleBytes)),
+            file.Format.Decode(text.Slice(skipped, SampleBytes)),
             FirstLine(file, text[..skipped]),
             RecordParser<T>.TooLong(Progress.Path, maxLineBytes));
     }
@@ -310,7 +305,7 @@ internal sealed class TrackedFile<T>(
 
     private RecordParser<T> CreateParser(TextFile file)
     {
-        var parser = new RecordParser<T>(format, Progress.Path, file.Head, files.Warn, maxLineBytes);
+        var parser = new RecordParser<T>(format, file.Format, Progress.Path, file.Head, files.Warn, maxLineBytes);
         parser.Resume(Progress.At - file.Format.MarkBytes, file.Head);
         return parser;
     }

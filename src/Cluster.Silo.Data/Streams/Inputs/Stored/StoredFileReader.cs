@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
@@ -109,7 +107,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
             }
 
             _text.Warnings.Select(WorkbookWarning.WithRemedy).ToList().ForEach(source.Warn);
-            _parser = new RecordParser<T>(source.Format, path, Head, source.Warn, source.MaxLineBytes);
+            _parser = new RecordParser<T>(source.Format, file.Format, path, Head, source.Warn, source.MaxLineBytes);
             _parser.Resume(_text.Position.At, Head);
             return true;
 
@@ -167,9 +165,6 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         }
         else if (length > 0)
         {
-            if (!Utf8.IsValid(lines) || lines.IndexOf("\uFFFD"u8) >= 0)
-                source.Warn(RecordParser<T>.Garbled(path));
-
             var (kept, count) = (source.Format.IsRecordPerLine ? null : lines.ToArray(), records.Count);
             _places = new RecordPlaces(path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
             records.ForEach(events.Add);

@@ -50,10 +50,8 @@ internal sealed class StoredFileSource<T>(
         return (await _versions).GetValueOrDefault(part);
     }
 
-    /// <exception cref="InputException">The file is not text, or cannot be read.</exception>
-    public InputFile Inspect(InputFile file) => (format.Workbooks is { } choice
-        ? TextInspection.InspectTable([file], encoding, choice.Sheet)
-        : TextInspection.Inspect([file], encoding))[0];
+    /// <exception cref="InputException">The file cannot be read.</exception>
+    public InputFile Inspect(InputFile file) => file.Inspect(encoding, format.Workbooks);
 
     /// <summary>Logs a warning once, however often it is found.</summary>
     public void Warn(string message)

@@ -16,8 +16,8 @@ internal sealed class StoredText : IDisposable
     /// <summary>Opens the text at a position if the file can seek there, and otherwise at its start.</summary>
     public StoredText(InputFile file, StoredPosition wanted)
     {
-        var canSeek = file.Version == wanted.Version && file.Format is null or { IsUtf8: true } && wanted is { At: > 0, IsCut: false };
-        var range = new FileRange(file, canSeek ? wanted.At + (file.Format?.MarkBytes ?? 0) : 0, file.Length);
+        var canSeek = file.Version == wanted.Version && file.Format.IsPlain && wanted is { At: > 0, IsCut: false };
+        var range = new FileRange(file, canSeek ? wanted.At + file.Format.MarkBytes : 0, file.Length);
         _text = TextStream.Open(range, new RangeStream(range));
         Position = canSeek ? wanted : new StoredPosition { Version = file.Version };
     }

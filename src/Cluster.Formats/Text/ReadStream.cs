@@ -1,4 +1,4 @@
-namespace Cluster.Silo.Files;
+namespace Cluster.Formats;
 
 /// <summary>A base class for read-only streams, which are forward-only by default.</summary>
 internal abstract class ReadStream : Stream

@@ -11,7 +11,7 @@ namespace Cluster.Formats;
 /// A sheet of an Excel workbook, as CSV in UTF-8: commas, decimal points, ISO dates and quoted text.
 /// Error cells are empty. Rows are converted as they are read; only the workbook's shared strings are held in memory.
 /// </summary>
-internal sealed class WorkbookText : Stream
+internal sealed class WorkbookText : ReadStream
 {
     /// <summary>The limit for each part of a workbook that is loaded whole, uncompressed.</summary>
     private const long MaxLoadedBytes = 256L << 20;
@@ -69,16 +69,6 @@ internal sealed class WorkbookText : Stream
     /// <summary>Warnings about the workbook, such as sheets that are not read.</summary>
     public IReadOnlyList<string> Warnings { get; }
 
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
     private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MaxCells;
 
     /// <summary>Whether a file's name is that of a workbook.</summary>
@@ -120,18 +110,6 @@ internal sealed class WorkbookText : Stream
         }
         return length;
     }
-
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

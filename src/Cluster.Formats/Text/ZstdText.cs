@@ -1,6 +1,6 @@
 using ZstdSharp;
 
-namespace Cluster.Silo.Files;
+namespace Cluster.Formats;
 
 /// <summary>Decompresses zstd. The error for a corrupt or truncated file includes its path.</summary>
 /// <param name="compressed">The file's bytes.</param>
@@ -9,7 +9,7 @@ internal sealed class ZstdText(Stream compressed, string path) : ReadStream
 {
     private readonly DecompressionStream _text = new(compressed, checkEndOfStream: true, leaveOpen: false);
 
-    /// <exception cref="InputException">The file is damaged or was cut off.</exception>
+    /// <exception cref="TableException">The file is damaged or was cut off.</exception>
     public override int Read(Span<byte> buffer)
     {
         try
@@ -18,7 +18,7 @@ internal sealed class ZstdText(Stream compressed, string path) : ReadStream
         }
         catch (Exception e) when (e is ZstdException or EndOfStreamException)
         {
-            throw new InputException($"The input file {path} cannot be decompressed to its end ({e.Message}). 'zstd -t' checks it.", e);
+            throw TableException.Undecompressed(path, "zstd", e);
         }
     }
 
