@@ -87,7 +87,7 @@ internal static class QueryRun
             tables.BeginAttempt();
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
-            TextFiles.CheckCalls(database, uses.Sources.Where(finder.IsLeftToDuckDb), parameters, request.Threads);
+            TextFiles.CheckCalls(database, uses.Sources.Where(source => tables.SourceOf(source) is null), parameters, request.Threads);
             outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
             targets = new TargetTypes(database, tables, written, parameters);
             typed = targets.Choose(request, query, uses);

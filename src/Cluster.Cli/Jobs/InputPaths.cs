@@ -3,7 +3,7 @@ namespace Cluster.Cli.Jobs;
 /// <summary>Makes a job's paths absolute for the silos, and rejects missing ones before the job starts.</summary>
 internal static class InputPaths
 {
-    private static readonly char[] GlobCharacters = ['*', '?'];
+    private static readonly char[] GlobCharacters = ['*', '?', '['];
 
     /// <summary>Makes each local path absolute. The silos check store paths.</summary>
     /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>

@@ -18,7 +18,8 @@ internal sealed class JobArguments
 
     private readonly Option<string?> _encoding = new("--encoding")
     {
-        Description = "The encoding of files without a byte-order mark, such as windows-1252, gbk or shift_jis. Default: UTF-8.",
+        Description = "The encoding of files without a byte-order mark, such as windows-1252, gbk or utf-16. Default: UTF-8. "
+            + "utf-8-lossy accepts damaged bytes.",
         HelpName = "NAME",
     };
 

@@ -67,7 +67,8 @@ internal sealed class TableArguments
 
     private readonly Option<string?> _encoding = new("--encoding")
     {
-        Description = "The encoding of files without a byte-order mark, such as windows-1252. Default: UTF-8.",
+        Description = "The encoding of files without a byte-order mark, such as windows-1252. Default: UTF-8. "
+            + "utf-8-lossy accepts damaged bytes.",
         HelpName = "NAME",
     };
 

@@ -80,8 +80,6 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         from path in paths
         select path;
 
-    public bool IsLeftToDuckDb(JsonObject call) => !uses.Tables.Any(table => (ulong)table.Place == (ulong)call["query_location"]!);
-
     private static bool IsTableList(string name) => TableList().Match(name) is { Success: true } list && list.Length == name.Length;
 
     private static bool IsPlain(string name) => name.All(letter => char.IsLetterOrDigit(letter) || letter == '_');
@@ -168,6 +166,8 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
             IsLeftToDuckDb = IsLeftToDuckDb(call),
         }
         : null;
+
+    private bool IsLeftToDuckDb(JsonObject call) => !uses.Tables.Any(table => (ulong)table.Place == (ulong)call["query_location"]!);
 
     /// <summary>The strings in a call's first argument; null if it has anything else.</summary>
     private List<string>? Paths(JsonObject call)

@@ -38,7 +38,7 @@ internal static partial class FolderTables
         {
             var stored = StoreFiles.List(path);
             var needsListing = IsGlob(path) || path.StartsWith('~');
-            var found = stored ?? (needsListing ? List(database, path) : Existing(path));
+            var found = stored ?? (needsListing ? Match(database, path) : Existing(path));
             if (stored is null && InAnyCase(database, path) is { } all && all.Count > found.Count)
                 (found, areAsNamed) = (all, false);
 
@@ -48,7 +48,7 @@ internal static partial class FolderTables
             var data = Data(path, found);
             files.AddRange(data.Length > 0 ? data : throw new QueryException($"{path} matches no data, only {DataFiles.LeftOut}."));
             var isOnlyFile = paths.Count == 1 && !IsGlob(path);
-            areAsNamed &= data.Length == found.Count && (stored is null || isOnlyFile);
+            areAsNamed &= data.Length == found.Count && (stored is null ? !path.Contains('[', StringComparison.Ordinal) : isOnlyFile);
         }
 
         return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed, encoding);
@@ -68,7 +68,7 @@ internal static partial class FolderTables
         _ => null,
     };
 
-    public static bool IsGlob(string name) => name.AsSpan().ContainsAny("*?[");
+    public static bool IsGlob(string name) => Glob.HasWildcards(name);
 
     /// <summary>Returns the table function that reads a file or glob, or null if its extension is unknown.</summary>
     public static string? FunctionFor(string name) =>
@@ -92,7 +92,7 @@ internal static partial class FolderTables
     /// <exception cref="QueryException">It has none, or files of several formats.</exception>
     public static (string Function, IReadOnlyList<string> Files) Find(DuckDBConnection database, string folder)
     {
-        var files = Data(folder, StoreFiles.List(folder) ?? List(database, Path.Combine(folder, "**")));
+        var files = Data(folder, StoreFiles.List(folder) ?? Match(database, Path.Combine(folder, "**")));
         return files.GroupBy(FunctionFor).Where(format => format.Key is not null).ToList() switch
         {
             [] when Array.FindAll(files, WorkbookText.IsWorkbook) is { Length: > 0 } workbooks => ("read_csv", workbooks),
@@ -120,6 +120,21 @@ internal static partial class FolderTables
             if (InAnyCase(database, path)?.Except(List(database, path), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } skipped)
                 throw new QueryException($"{path} would skip {skipped}: with options, a glob is case-sensitive. Write {AnyCase(path)}.");
         }
+    }
+
+    /// <summary>Lists a pattern by the rule of <see cref="Glob.MeaningsOf"/>. DuckDB would try sets first.</summary>
+    /// <exception cref="QueryException">DuckDB would take the name of a file for a glob, and read other files in its place.</exception>
+    private static IReadOnlyList<string> Match(DuckDBConnection database, string pattern)
+    {
+        var literal = pattern.Replace("[", "[[]", StringComparison.Ordinal);
+        var files = literal != pattern && List(database, literal) is { Count: > 0 } named ? named : List(database, pattern);
+        foreach (var file in files.Where(IsGlob))
+        {
+            if (List(database, file).FirstOrDefault(other => other != file) is { } other)
+                throw new QueryException($"{file} cannot be read, because its name is also a glob that matches {other}. Rename it.");
+        }
+
+        return files;
     }
 
     /// <summary>On Windows, lists a glob's files regardless of their case. Returns null for other paths and systems.</summary>

@@ -214,7 +214,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         .Where(source => source.Value.Function is not null)
         .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
 
-    /// <summary>The strings in a constant or a parameter. Any other value becomes an empty string, which leaves the call to DuckDB.</summary>
+    /// <summary>The strings in a constant or a parameter. Any other value is an empty path, which leaves the call to DuckDB.</summary>
     private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, (string? Constant, string? Parameter) given) =>
         (given.Constant ?? parameters
             .FirstOrDefault(one => one.ParameterName.Equals(given.Parameter, StringComparison.OrdinalIgnoreCase))?.Value) switch

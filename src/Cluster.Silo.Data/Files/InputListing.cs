@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using Cluster.Formats;
 using Cluster.Silo.Stores;
 
@@ -6,9 +5,8 @@ namespace Cluster.Silo.Files;
 
 /// <summary>
 /// Lists the files that a job's paths match, sorted by path (ordinal). A path is a file, a folder (recursive, except for names that start
-/// with a dot), or a glob: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders. An existing file whose name contains
-/// these characters is matched literally. Each file is listed once, even if it has symbolic or hard links. Links to folders are followed
-/// only where a path names them.
+/// with a dot), or a <see cref="Glob"/>. An existing file whose name contains wildcards is matched literally. Each file is listed once,
+/// even if it has symbolic or hard links. Links to folders are followed only where a path names them.
 /// </summary>
 internal static class InputListing
 {
@@ -17,7 +15,12 @@ internal static class InputListing
     /// <summary>Lists local files.</summary>
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> List(IEnumerable<string> paths, CancellationToken cancellationToken = default) =>
-        ListLocal(paths, isTable: false, cancellationToken);
+        ListLocal(paths, path => Files(path, cancellationToken), cancellationToken);
+
+    /// <summary>Lists the local files of one path, which may be none.</summary>
+    /// <exception cref="InputException">The path cannot be read.</exception>
+    public static IReadOnlyList<InputFile> List(string path, GlobOptions options, CancellationToken cancellationToken) =>
+        ListLocal([path], _ => Matches(path, options, cancellationToken), cancellationToken);
 
     /// <summary>Lists local files and files in stores.</summary>
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
@@ -33,7 +36,10 @@ internal static class InputListing
     private static IReadOnlyList<InputFile> List(
         IReadOnlyList<string> paths, StoreInputs stores, bool isTable, CancellationToken cancellationToken) =>
     [
-        .. ListLocal(paths.Where(path => !StorePaths.IsStorePath(path)), isTable, cancellationToken),
+        .. ListLocal(
+            paths.Where(path => !StorePaths.IsStorePath(path)),
+            path => isTable ? TableFiles(path, cancellationToken) : Files(path, cancellationToken),
+            cancellationToken),
         .. paths.Where(StorePaths.IsStorePath).SelectMany(path => ListStored(path, stores, isTable))
             .DistinctBy(file => file.Path).OrderBy(file => file.Path, StringComparer.Ordinal),
     ];
@@ -57,14 +63,15 @@ internal static class InputListing
         }
     }
 
-    private static IReadOnlyList<InputFile> ListLocal(IEnumerable<string> paths, bool isTable, CancellationToken cancellationToken)
+    private static IReadOnlyList<InputFile> ListLocal(
+        IEnumerable<string> paths, Func<string, IEnumerable<string>> filesOf, CancellationToken cancellationToken)
     {
         var files = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var path in paths)
         {
             try
             {
-                var found = isTable ? TableFiles(path, cancellationToken) : [.. Files(path, cancellationToken)];
+                var found = filesOf(path).ToList();
                 var given = Path.GetFullPath(path);
                 if (DeltaFolders.FindLocal(found.Where(file => file != given && DataFiles.IsData(given, file))) is { } table)
                     throw new InputException(DeltaFolders.Refusal(path, table));
@@ -127,6 +134,24 @@ internal static class InputListing
     /// <exception cref="InputException">There are none.</exception>
     private static IEnumerable<string> Files(string path, CancellationToken cancellationToken)
     {
+        var isAny = false;
+        foreach (var file in Matches(path, GlobOptions.None, cancellationToken))
+        {
+            isAny = true;
+            yield return file;
+        }
+
+        if (!isAny)
+        {
+            throw new InputException(
+                Directory.Exists(path) ? $"The folder {path} holds no files (those whose name begins with a dot do not count)."
+                : Glob.HasWildcards(path) ? $"No file matches {path}."
+                : $"The input file {Path.GetFullPath(path)} does not exist.");
+        }
+    }
+
+    private static IEnumerable<string> Matches(string path, GlobOptions options, CancellationToken cancellationToken)
+    {
         if (!Path.IsPathFullyQualified(path))
         {
             throw new InputException(
@@ -134,19 +159,12 @@ internal static class InputListing
         }
 
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        var (found, problem) = Directory.Exists(full) ? (
-            FilesBelow(full, cancellationToken), $"The folder {path} holds no files (those whose name begins with a dot do not count).")
-            : IsGlob(full) && !Path.Exists(full) ? (Match(full, cancellationToken), $"No file matches {path}.")
-            : ([full], "");
-        var isAny = false;
-        foreach (var file in found)
-        {
-            isAny = true;
-            yield return file;
-        }
+        if (Path.Exists(full))
+            return Directory.Exists(full) ? FilesBelow(full, cancellationToken) : [full];
 
-        if (!isAny)
-            throw new InputException(problem);
+        var root = Path.GetPathRoot(full)!;
+        var meanings = Glob.HasWildcards(full) ? Glob.MeaningsOf(full[root.Length..], options | GlobOptions.Local) : [];
+        return meanings.Select(glob => Match(root, glob, 0, cancellationToken)).FirstOrDefault(files => files.Any()) ?? [];
     }
 
     private static IEnumerable<string> FilesBelow(string folder, CancellationToken cancellationToken)
@@ -169,68 +187,22 @@ internal static class InputListing
         }
     }
 
-    private static bool IsGlob(string path) => path.AsSpan().ContainsAny('*', '?');
-
-    private static IEnumerable<string> Match(string glob, CancellationToken cancellationToken)
-    {
-        var root = Path.GetPathRoot(glob)!;
-        var segments = glob[root.Length..].Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries);
-        return Match(root, segments, cancellationToken);
-    }
-
-    private static IEnumerable<string> Match(string folder, ArraySegment<string> segments, CancellationToken cancellationToken)
+    /// <summary>The files below a folder that match the glob's names from an index on.</summary>
+    private static IEnumerable<string> Match(string folder, Glob glob, int index, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var segment = segments[0];
-        var rest = segments[1..];
-        if (segment == "**")
-        {
-            // As the last segment, ** means every file below.
-            foreach (var match in rest.Count == 0 ? FilesBelow(folder, cancellationToken) : Match(folder, rest, cancellationToken))
-                yield return match;
+        var (name, directory) = (glob.Names[index], new DirectoryInfo(folder));
+        if (index == glob.Names.Length - 1)
+            return directory.EnumerateFiles("*", Everything).Where(file => glob.Matches(index, file.Name)).Select(file => file.FullName);
 
-            if (rest.Count > 0)
-            {
-                foreach (var below in Folders(folder, "*"))
-                {
-                    foreach (var match in Match(below, segments, cancellationToken))
-                        yield return match;
-                }
-            }
-        }
-        else if (rest.Count > 0)
-        {
-            foreach (var below in Folders(folder, segment))
-            {
-                foreach (var match in Match(below, rest, cancellationToken))
-                    yield return match;
-            }
-        }
-        else
-        {
-            foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos("*", Everything))
-            {
-                if (entry is FileInfo && Matches(segment, entry.Name, OperatingSystem.IsWindows()))
-                    yield return entry.FullName;
-            }
-        }
+        if (glob.IsLiteral(index))
+            return Path.Combine(folder, name) is var named && Directory.Exists(named) ? Below(named, index + 1) : [];
+
+        var folders = directory.EnumerateDirectories("*", Everything).Where(one => glob.Matches(index, one.Name) && one.LinkTarget is null);
+        return name == Glob.AnyFolders
+            ? Below(folder, index + 1).Concat(folders.SelectMany(one => Below(one.FullName, index)))
+            : folders.SelectMany(one => Below(one.FullName, index + 1));
+
+        IEnumerable<string> Below(string next, int from) => Match(next, glob, from, cancellationToken);
     }
-
-    private static IEnumerable<string> Folders(string folder, string segment)
-    {
-        if (!IsGlob(segment))
-        {
-            var below = Path.Combine(folder, segment);
-            return Directory.Exists(below) ? [below] : [];
-        }
-
-        return new DirectoryInfo(folder).EnumerateDirectories("*", Everything)
-            .Where(below => Matches(segment, below.Name, OperatingSystem.IsWindows()) && below.LinkTarget is null)
-            .Select(below => below.FullName);
-    }
-
-    /// <summary>As in a shell, only a pattern with a leading dot matches a name with a leading dot.</summary>
-    public static bool Matches(string segment, string name, bool ignoreCase = false) =>
-        name.StartsWith('.') == segment.StartsWith('.')
-        && FileSystemName.MatchesSimpleExpression(segment.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase);
 }

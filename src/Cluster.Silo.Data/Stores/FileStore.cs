@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Stores;
 
@@ -51,7 +52,8 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         ListAsync(AsFolder(folder), recursive: false, file => file.Key != AsFolder(folder), cancellationToken);
 
     /// <summary>Lists the files that match a name, folder or glob, using the rules for local paths. The result may be empty.</summary>
-    public async Task<IReadOnlyList<StoredFile>> MatchAsync(string pattern, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<StoredFile>> MatchAsync(
+        string pattern, CancellationToken cancellationToken, GlobOptions options = GlobOptions.None)
     {
         var folder = AsFolder(pattern);
         var named = folder == pattern ? null : await FindAsync(pattern, cancellationToken).ConfigureAwait(false);
@@ -59,16 +61,37 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
             return [named];
 
         // Some tools mark a folder with an empty file of the same name.
-        var below = await GlobAsync(folder, ["**"]).ConfigureAwait(false);
-        var wildcard = pattern.AsSpan().IndexOfAny('*', '?');
-        if (below.Count > 0 || named is not null || wildcard < 0)
-            return below.Count > 0 || named is null ? below : [named];
+        var below = await ListAsync(folder, recursive: true, IsVisible, cancellationToken).ConfigureAwait(false);
+        return below.Count > 0 ? below
+            : named is not null ? [named]
+            : await GlobAsync(pattern, options, seen: null, cancellationToken).ConfigureAwait(false);
 
-        var start = pattern.LastIndexOf('/', wildcard) + 1;
-        return await GlobAsync(pattern[..start], pattern[start..].TrimEnd('/').Split('/')).ConfigureAwait(false);
+        bool IsVisible(StoredFile file) => !file.IsFolder && !$"/{file.Key[folder.Length..]}".Contains("/.", StringComparison.Ordinal);
+    }
 
-        Task<IReadOnlyList<StoredFile>> GlobAsync(string root, string[] glob) => ListAsync(
-            root, glob is not [not "**"], file => !file.IsFolder && StoreKeys.Matches(glob, file.Key[root.Length..]), cancellationToken);
+    /// <summary>Lists the files that the wildcards of a pattern match, if it has any.</summary>
+    /// <param name="pattern">The pattern.</param>
+    /// <param name="options">How it is matched.</param>
+    /// <param name="seen">Receives all that is listed on the way.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    public async Task<IReadOnlyList<StoredFile>> GlobAsync(
+        string pattern, GlobOptions options, Action<StoredFile>? seen, CancellationToken cancellationToken)
+    {
+        foreach (var glob in Glob.MeaningsOf(pattern, options).Where(glob => glob.LiteralNames < glob.Names.Length))
+        {
+            var folder = string.Concat(glob.Names[..glob.LiteralNames].Select(name => $"{name}/"));
+            var isDeep = glob.Names.Length > glob.LiteralNames + 1;
+            if (await ListAsync(folder, isDeep, IsMatch, cancellationToken).ConfigureAwait(false) is { Count: > 0 } files)
+                return files;
+
+            bool IsMatch(StoredFile file)
+            {
+                seen?.Invoke(file);
+                return !file.IsFolder && glob.Matches(file.Key);
+            }
+        }
+
+        return [];
     }
 
     public Task<StoredFile?> FindAsync(string key, CancellationToken cancellationToken)

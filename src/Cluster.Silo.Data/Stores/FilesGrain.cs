@@ -1,4 +1,5 @@
 using Cluster.Files;
+using Cluster.Formats;
 using Cluster.Silo.Security;
 using Cluster.Silo.Tables;
 using Orleans.Concurrency;
@@ -27,8 +28,10 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
             IReadOnlyList<StoredFile> files = await store.FindAsync(key, cancellationToken) is { } exact ? [exact]
                 : recursive ? await store.ListAsync(AsFolder(key), cancellationToken)
                 : await store.ListFolderAsync(key, cancellationToken);
+
+            // Deleting 'b [1].csv' a second time must not delete 'b 1.csv'.
             if (files.Count == 0 && !IsFolder(key))
-                files = await store.MatchAsync(key, cancellationToken);
+                files = await store.MatchAsync(key, cancellationToken, GlobOptions.LiteralBrackets);
 
             return files.Count <= MaxEntries
                 ? files.Select(file => EntryOf(store, file)).ToArray()

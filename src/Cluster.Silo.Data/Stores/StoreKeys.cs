@@ -1,9 +1,8 @@
 using System.Text;
-using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Stores;
 
-/// <summary>The syntax of store paths, keys and globs. Keys are literal text, without percent-encoding.</summary>
+/// <summary>The syntax of store paths and keys. Keys are literal text, without percent-encoding.</summary>
 internal static class StoreKeys
 {
     /// <summary>The folder for a store's probes and unfinished uploads. No listing shows it, and no path reaches it.</summary>
@@ -34,27 +33,5 @@ internal static class StoreKeys
         return names[0].Equals(Reserved, StringComparison.OrdinalIgnoreCase) ? $"the name {Reserved} is reserved. Choose another."
             : Encoding.UTF8.GetByteCount(key) > MaxBytes ? $"it is longer than {MaxBytes} bytes. Shorten it."
             : null;
-    }
-
-    /// <summary>Matches a key by the rules of <see cref="InputListing"/>.</summary>
-    public static bool Matches(string[] glob, string key)
-    {
-        var names = key.Split('/');
-
-        // Whether the segments so far match the first i names.
-        var reached = new bool[names.Length + 1];
-        reached[0] = true;
-        foreach (var segment in glob[^1] == "**" ? [.. glob, "*"] : glob)
-        {
-            var before = segment == "**" ? reached : [.. reached];
-            reached[0] &= segment == "**";
-            for (var i = 0; i < names.Length; i++)
-            {
-                var matchesNothing = segment == "**" && reached[i + 1];
-                reached[i + 1] = matchesNothing || (before[i] && InputListing.Matches(segment, names[i]));
-            }
-        }
-
-        return reached[^1];
     }
 }

@@ -2,8 +2,8 @@ namespace Cluster.Data;
 
 /// <summary>
 /// Converts text into pairs of a key (bytes) and a value (a 64-bit integer). Derive from this class to write a custom job. The text arrives
-/// as UTF-8 without a byte order mark, regardless of the file's encoding and compression. Invalid UTF-8 is passed through unchanged. Each
-/// instance processes one split and is called by one thread at a time.
+/// as UTF-8 without a byte order mark, regardless of the file's encoding and compression. Invalid text fails the job: see
+/// <see cref="JobOptions.Encoding"/>. Each instance processes one split and is called by one thread at a time.
 /// </summary>
 public abstract class Mapper
 {

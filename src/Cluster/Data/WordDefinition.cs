@@ -6,10 +6,7 @@ public enum WordDefinition
     /// <summary>Maximal runs of bytes other than ASCII white space (09-0D and 20). This is the default and the fastest.</summary>
     Ascii,
 
-    /// <summary>
-    /// Maximal runs of characters other than Unicode white space, as in Python's <c>str.split()</c>. The text is decoded as UTF-8, and each
-    /// invalid sequence counts as U+FFFD.
-    /// </summary>
+    /// <summary>Maximal runs of characters other than Unicode white space, as in Python's <c>str.split()</c>.</summary>
     Unicode,
 
     /// <summary>

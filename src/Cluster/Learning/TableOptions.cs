@@ -30,8 +30,8 @@ public sealed record TableOptions
     public IReadOnlyList<string> Categories { get; init; } = [];
 
     /// <summary>
-    /// Gets the encoding of files that have no byte order mark, such as <c>windows-1252</c>. The default is UTF-8, or UTF-16 if it is
-    /// detected.
+    /// Gets the encoding of files that have no byte order mark, such as <c>windows-1252</c>. The default is UTF-8. Invalid text is
+    /// refused, unless the name ends in <c>-lossy</c>, as <c>utf-8-lossy</c> does.
     /// </summary>
     [Id(5)]
     public string? Encoding { get; init; }

@@ -121,32 +121,27 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
-    public async Task Input_InAnotherEncoding_IsWarnedOf_AndReadRightOnceItIsNamed()
+    public async Task Input_InAnotherEncoding_IsRefused_AndReadRightOnceItIsNamed()
     {
         var input = PathOf("in.txt");
-        await File.WriteAllBytesAsync(input, Encoding.Latin1.GetBytes("café Café Straße\n"), Ended);
-        var options = new WordCountOptions { Paths = [input, Write("good.txt", "café")] };
+        await File.WriteAllBytesAsync(input, Encoding.Latin1.GetBytes("café Straße\n"), Ended);
+        var options = new WordCountOptions { Paths = [input], Words = WordDefinition.Text };
 
-        var warning = Assert.Single((await CountAsync(options)).Warnings);
+        var failure = await Assert.ThrowsAsync<JobFailedException>(() => CountAsync(options));
         var result = await CountAsync(options with { Encoding = "windows-1252" });
 
-        Assert.StartsWith($"The input file {input} is not valid UTF-8", warning, StringComparison.Ordinal);
-        Assert.Equal(
-            [new("Café", 1), new("Straße", 1), new("cafÃ©", 1), new("café", 1)],
-            result.Top.OrderBy(entry => entry.Key, StringComparer.Ordinal));
-        Assert.StartsWith(
-            $"The input file {PathOf("good.txt")} looks like UTF-8, but was read as windows-1252",
-            Assert.Single(result.Warnings),
-            StringComparison.Ordinal);
+        Assert.Contains($"Line 1 of {input} is not utf-8 text", failure.Message, StringComparison.Ordinal);
+        Assert.Equal([new("Straße", 1), new("café", 1)], result.Top);
     }
 
     [Fact]
     public async Task Warnings_OfManyFiles_AreCutShort()
     {
         for (var i = 0; i < 25; i++)
-            await File.WriteAllBytesAsync(PathOf($"{i}.txt"), [0xE9, 0x0A], Ended);
+            Write($"{i}.csv", "Key,Value\na,1\nTotal,1\n");
 
-        var warnings = (await CountAsync(new WordCountOptions { Paths = [_folder] })).Warnings;
+        var rows = cluster.Data.ReadCsv<KeyValuePair<string, int>>(_folder);
+        var warnings = (await rows.WriteJsonAsync(PathOf(".out.json"), cancellationToken: Ended)).Warnings;
 
         Assert.Equal(21, warnings.Count);
         Assert.Equal("There are warnings for 5 more files.", warnings[^1]);

@@ -95,6 +95,43 @@ public sealed class EveryReaderTests(StoreSilos silos)
             Assert.Contains($"Line 1 of {path} is not utf-8 text", await ErrorAsync("options", path));
     }
 
+    [LongTheory]
+    [InlineData("*/?.csv", "4 8")]
+    [InlineData("**/[ab].csv", "1 2 4")]
+    [InlineData("[0-9a-f].csv", "1 2")]
+    [InlineData("[!a].csv", "2")]
+    [InlineData("report [final].csv", "16")]
+    [InlineData("report [final]*.csv", "16")]
+    [InlineData("[old]/*.csv", "8")]
+    [InlineData("[[]old]/[c].csv", "8")]
+    public async Task Glob_MeansTheSameFiles_InPipelinesAndSql(string glob, string expected)
+    {
+        string[] names = ["a.csv", "b.csv", "x/a.csv", "[old]/c.csv", "report [final].csv"];
+        foreach (var (index, name) in names.Index())
+            silos.Folder.Write($"globs/{name}", $"id,name\n{1 << index},x\n");
+
+        foreach (var path in new[] { silos.Folder.File($"globs/{glob}"), $"store://main/globs/{glob}" })
+        {
+            var rows = await silos.Client.Data.ReadCsv<Row>(path).ToListAsync(Token);
+            var table = await silos.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT id FROM '{path}' ORDER BY id"), Token);
+
+            Assert.Equal(expected, string.Join(' ', rows.Select(row => row.Id).Order()));
+            Assert.Equal(expected, string.Join(' ', table.Rows.Select(row => row[0])));
+        }
+    }
+
+    [LongFact]
+    public async Task File_WhoseNameMatchesAnother_IsNeverMistakenForIt()
+    {
+        var path = silos.Folder.Write("twins/b [1].csv", "id,name\n1,x\n");
+        silos.Folder.Write("twins/b 1.csv", "id,name\n2,x\n3,x\n");
+
+        Assert.Equal(1, await CountAsync("pipeline", path));
+        Assert.Equal(1, await CountAsync("sql", "store://main/twins/b [1].csv"));
+        Assert.Contains("Rename it", await ErrorAsync("sql", path));
+        Assert.Contains("Rename it", await ErrorAsync("sql", silos.Folder.File("twins")));
+    }
+
     private static string TextOf(string ending, int rowWithUmlaut = 0) => (ending == "csv" ? "id,name\n" : "") + string.Concat(
         from id in Enumerable.Range(1, Rows)
         let name = id == rowWithUmlaut ? "Köln" : $"n{id % 7}"

@@ -65,6 +65,7 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     [InlineData("list/", true, "a.csv|b 1.csv|b [1].csv|sub/c.csv")]
     [InlineData("list/a*.csv", false, "a.csv")]
     [InlineData("list/b [1].csv", false, "b [1].csv")]
+    [InlineData("list/[a].csv", false, "")]
     [InlineData("lis", true, "")]
     public async Task List_OfAFolderFileOrGlob_HasItsEntries(string key, bool recursive, string expected)
     {

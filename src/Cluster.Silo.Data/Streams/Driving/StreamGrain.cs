@@ -77,7 +77,7 @@ internal sealed class StreamGrain(
 
             await builds.UseAsync(plan.Assembly);
             await CheckAsync(plan);
-            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
+            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             var before = stream.Plan;
             stream = stream.Plan.IsSameBuild(plan)
@@ -150,7 +150,7 @@ internal sealed class StreamGrain(
                 {
                     await CheckAsync(plan);
                     await Names.AddAsync(Name, cancellationToken);
-                    await RunAsync(new StoredStream(plan with { Format = 1 }, services.Time.GetUtcNow(), new StreamRecord()));
+                    await RunAsync(new StoredStream(plan with { Format = 2 }, services.Time.GetUtcNow(), new StreamRecord()));
                 }
 
                 plan = _stream!.Plan;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
@@ -113,6 +114,7 @@ internal sealed class StreamServices(
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
+            (opened as Inputs.IFileSource)?.Globbing = plan.Format < 2 ? GlobOptions.LiteralBrackets : GlobOptions.None;
             (opened as Inputs.PushedEventSource<T>)?.Versions = input is { EarlierShapes: not null } ? new(input) : null;
             (opened as IOwningSource)?.Plan = plan;
             return opened;

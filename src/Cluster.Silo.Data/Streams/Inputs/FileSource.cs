@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
@@ -14,6 +15,9 @@ internal interface IFileSource
 {
     /// <summary>When the stream first started. The generations of a log that were written to since then are read, too.</summary>
     DateTimeOffset StreamStartedAt { get; set; }
+
+    /// <summary>How the path is matched.</summary>
+    GlobOptions Globbing { get; set; }
 }
 
 /// <summary>Reads the complete records of growing files. Each file is a part, identified by its first record.</summary>
@@ -28,6 +32,8 @@ internal abstract class FileSource<T>(
     };
 
     public DateTimeOffset StreamStartedAt { get => _files.StreamStartedAt; set => _files.StreamStartedAt = value; }
+
+    public GlobOptions Globbing { get => _files.Globbing; set => _files.Globbing = value; }
 
     /// <summary>Creates the source that takes this one's place for a store path; null for a local path.</summary>
     public Func<FileStores, IStreamSource<T>>? Stored { get; } = StorePaths.IsStorePath(path)

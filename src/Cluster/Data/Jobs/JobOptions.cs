@@ -50,7 +50,8 @@ public abstract record JobOptions
 
     /// <summary>
     /// Gets the encoding of files that have no byte order mark, such as <c>windows-1252</c>, <c>gbk</c> or <c>shift_jis</c>, or null (the
-    /// default) for UTF-8. Files in other encodings are converted to UTF-8 as they are read.
+    /// default) for UTF-8. Invalid text fails the job, except in a word count over bytes. With the ending <c>-lossy</c>, as in
+    /// <c>utf-8-lossy</c>, damaged bytes are read as U+FFFD instead.
     /// </summary>
     [Id(6)]
     public string? Encoding { get; init; }

@@ -40,9 +40,9 @@ public sealed record JobResult(
     private readonly IReadOnlyList<string>? _warnings;
 
     /// <summary>
-    /// Gets warnings that the result may be wrong even though the job succeeded: one for each file that is not valid text in the encoding
-    /// used to read it, or that has a totals row. There are at most 21; the 21st gives the number of remaining files. A pipeline also
-    /// warns of functions that depend on the program's culture, and of properties that it could not write.
+    /// Gets warnings that the result may be wrong even though the job succeeded: one for each file that has a totals row. There are at
+    /// most 21; the 21st gives the number of remaining files. A pipeline also warns of functions that depend on the program's culture, and
+    /// of properties that it could not write.
     /// </summary>
     public IReadOnlyList<string> Warnings
     {

@@ -19,7 +19,7 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(5)]
     public Guid Revision { get; init; }
 
-    /// <summary>The version of the defaults that the stream was created with: 0 if 0.2.0 created it, otherwise 1.</summary>
+    /// <summary>The version of the defaults that the stream was created with: 0 in 0.2.0, 1 up to 0.5.0, and 2 since.</summary>
     [Id(6)]
     public int Format { get; init; }
 

@@ -59,7 +59,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
             path,
             [.. "a bb ccc dddd eeeee ffffff ggggggg hhhhhhhh iiiiiiiii\r\né 日本語 a\0 a\n\nx"u8, 0xFF, .. " x"u8, 0xC3, .. "\nbb"u8],
             Ended);
-        var (lines, separator) = (cluster.Data.ReadText(path), (byte)' ');
+        var (lines, separator) = (cluster.Data.ReadText(path, "utf-8-lossy"), (byte)' ');
         var expected = File.ReadLines(path).SelectMany(line => line.Split(' ')).ToList();
 
         Assert.Equal(expected, await Words(lines).ToListAsync(Ended));

@@ -171,7 +171,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
             "not 'Towns'. Set Sheet in CsvOptions to choose one.",
             Assert.Single((await sales.WriteCsvAsync(_folder.File("out"), Ended)).Warnings));
         await FailsAsync(cluster.Data.ReadCsv<Town>(path, new CsvOptions { Sheet = "Cities" }), "has no sheet 'Cities'");
-        await FailsAsync(cluster.Data.ReadText(path), "is a zip archive");
+        await FailsAsync(cluster.Data.ReadText(path), "is not utf-8 text");
 
         File.WriteAllBytes(_folder.File("cut.xlsx"), File.ReadAllBytes(path)[..^100]);
         await FailsAsync(cluster.Data.ReadCsv<Town>(_folder.File("cut.xlsx")), "cut.xlsx cannot be read as an Excel workbook");
@@ -187,7 +187,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
             Enumerable.Range(0, 2000).Select(id => new Sale(id, id % 7)),
             await cluster.Data.ReadCsv<Sale>(Sample("sales.csv.zst")).ToListAsync(Ended));
         Assert.Equal(2001, (await cluster.Data.WordCountAsync(new() { Paths = [Sample("sales.csv.zst")] }, null, Ended)).Total);
-        await FailsAsync(cluster.Data.ReadCsv<Sale>(_folder.File("cut.zst")), "cut.zst cannot be decompressed to its end");
+        await FailsAsync(cluster.Data.ReadCsv<Sale>(_folder.File("cut.zst")), "cut.zst is damaged, or was cut off");
     }
 
     [LongFact]

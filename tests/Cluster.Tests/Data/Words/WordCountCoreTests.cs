@@ -47,7 +47,7 @@ public sealed class WordCountCoreTests : IDisposable
             (bytes, splitBytes, partitions, words) =>
             {
                 File.WriteAllBytes(file, bytes);
-                var options = new WordCountOptions { Paths = [file], Words = words, Top = 3 };
+                var options = new WordCountOptions { Paths = [file], Words = words, Top = 3, Encoding = LossyFor(words) };
                 var whole = LocalCount.Run(options, 1 << 20, 1);
                 var split = LocalCount.Run(options, splitBytes, partitions);
                 if (words != WordDefinition.Text)
@@ -110,17 +110,16 @@ public sealed class WordCountCoreTests : IDisposable
     }
 
     [Fact]
-    public void Count_OfInvalidUtf8_ReplacesEachMaximalSubpart_InUnicodeOnly()
+    public void Count_OfInvalidUtf8_ReplacesEachMaximalSubpart_IfLossy()
     {
         // A truncated three-byte sequence is one replacement, two stray bytes are two.
         byte[] text = [.. "a "u8, 0xE2, 0x82, .. " b"u8, 0xFF, 0xFE, .. "\n"u8];
 
-        Assert.Equal(
-            [new("a", 1), new("b\uFFFD\uFFFD", 1), new("\uFFFD", 1)],
-            Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode }).Top);
+        var lossy = Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode, Encoding = "utf-8-lossy" });
+        Assert.Equal([new("a", 1), new("b\uFFFD\uFFFD", 1), new("\uFFFD", 1)], lossy.Top);
         var ascii = Count(text, new WordCountOptions { Paths = [] });
         Assert.Equal(3, ascii.Distinct);
-        Assert.NotEqual(ascii.Sha256, Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode }).Sha256);
+        Assert.NotEqual(ascii.Sha256, lossy.Sha256);
     }
 
     [Fact]
@@ -151,6 +150,8 @@ public sealed class WordCountCoreTests : IDisposable
         Assert.Equal(5, result.Total);
     }
 
+    private static string? LossyFor(WordDefinition words) => words is WordDefinition.Unicode or WordDefinition.Text ? "utf-8-lossy" : null;
+
     private JobResult Count(string text, WordCountOptions options, long splitBytes = 7) =>
         Count(Encoding.UTF8.GetBytes(text), options, splitBytes);
 
@@ -163,7 +164,7 @@ public sealed class WordCountCoreTests : IDisposable
 
     private IEnumerable<KeyValuePair<string, long>> CountsOf(byte[] text, WordDefinition words)
     {
-        var result = Count(text, new WordCountOptions { Paths = [], Words = words, Top = 10_000 });
+        var result = Count(text, new WordCountOptions { Paths = [], Words = words, Top = 10_000, Encoding = LossyFor(words) });
         var counts = NaiveWords.Merge(result.Top.Select(entry => KeyValuePair.Create(entry.Key, entry.Value)));
         if (result.Empty > 0)
             counts[""] = result.Empty;

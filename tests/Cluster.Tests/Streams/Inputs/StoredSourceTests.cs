@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Data;
+using Cluster.Formats;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Inputs.Stored;
@@ -180,6 +181,28 @@ public sealed class StoredSourceTests : IDisposable
         await PutAsync("a.log", [.. Encoding.Latin1.GetBytes("one\nKöln\nthree\n"), .. "Köln\n"u8]);
 
         Assert.Equal(["Köln"], await run.ReadAsync());
+    }
+
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, "one")]
+    public async Task Brackets_AreSets_OnlyInNewStreams(bool isNew, string expected)
+    {
+        await PutAsync("app1.log", "one\n");
+        var globbing = isNew ? GlobOptions.None : GlobOptions.LiteralBrackets;
+        using var local = new SourceFolder();
+        File.WriteAllText(local.File("app1.log"), "one\n");
+        await using var stored = new SourceRun<string>(() => new StoredFileSource<string>(
+            "store://main/in/app[1].log", null, new TextLines(), _stores, MaxLineBytes, TimeProvider.System, NullLogger.Instance)
+        {
+            Globbing = globbing,
+        });
+        var source = local.Source("app[1].log");
+        source.Globbing = globbing;
+        await using var run = new SourceRun<string>(() => source);
+
+        Assert.Equal(expected, string.Concat(await stored.ReadAsync()));
+        Assert.Equal(expected, string.Concat(await local.ReadAsync(run)));
     }
 
     private SourceRun<T> Run<T>(LineFormat<T> format) => new(

@@ -1,5 +1,4 @@
 using Cluster.Formats;
-using Cluster.Silo.Files;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
@@ -18,10 +17,11 @@ internal static class FileLoops
         foreach (var input in PathsOf(sources, Sources))
         {
             var real = RealPath.Of(input);
-            string[] pattern = Directory.Exists(real) ? [.. Names(real), "**"] : Names(real);
+            var pattern = Directory.Exists(real) ? Path.Join(real, Glob.AnyFolders) : real;
+            var globs = Glob.MeaningsOf(pattern, GlobOptions.Local).ToList();
             foreach (var output in outputs)
             {
-                if (FilesOf(RealPath.Of(output)).FirstOrDefault(file => Matches(pattern, Names(file))) is { } read)
+                if (FilesOf(RealPath.Of(output)).FirstOrDefault(file => globs.Exists(glob => glob.Matches(file))) is { } read)
                 {
                     throw new ClusterException(
                         $"The stream would read its own results: the input {input} matches {read}, a file of the output {output}. "
@@ -43,17 +43,6 @@ internal static class FileLoops
         ];
         return Array.ConvertAll(names, file => Path.Join(folder, file));
     }
-
-    /// <summary>Matches a path as <see cref="InputListing"/> would, although the file need not exist.</summary>
-    private static bool Matches(ReadOnlySpan<string> pattern, ReadOnlySpan<string> names) => pattern switch
-    {
-        _ when pattern.IsEmpty || names.IsEmpty => pattern.IsEmpty && names.IsEmpty,
-        ["**"] => Matches(["**", "*"], names),
-        ["**", .. var rest] => Matches(rest, names) || (!names[0].StartsWith('.') && Matches(pattern, names[1..])),
-        _ => InputListing.Matches(pattern[0], names[0], OperatingSystem.IsWindows()) && Matches(pattern[1..], names[1..]),
-    };
-
-    private static string[] Names(string path) => path.Split(Path.DirectorySeparatorChar, StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Relative paths are left out: sources and sinks refuse them.</summary>
     private static List<string> PathsOf(IEnumerable<object> descriptions, Type[] kinds) =>

@@ -63,6 +63,9 @@ internal sealed class FoundFiles(
     /// <inheritdoc cref="IFileSource.StreamStartedAt"/>
     public DateTimeOffset StreamStartedAt { get; set; } = DateTimeOffset.MaxValue;
 
+    /// <inheritdoc cref="IFileSource.Globbing"/>
+    public GlobOptions Globbing { get; set; }
+
     public static string Unfinished(string file, long line) =>
         $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file is unchanged for a minute.";
 
@@ -205,30 +208,33 @@ internal sealed class FoundFiles(
         {
             try
             {
-                var listed = InputListing.List([path], cancellationToken);
+                var listed = InputListing.List(path, Globbing, cancellationToken);
+                if (listed.Count == 0)
+                    ThrowIfNoFolder();
+
                 return IsTable ? [.. listed.Where(file => DataFiles.IsData(Path.GetFullPath(path), file.Path))] : listed;
             }
-            catch (InputException e) when (e.InnerException is null or FileNotFoundException or DirectoryNotFoundException)
+            catch (InputException e) when (e.InnerException is null && new FileInfo(path).LinkTarget is not null && !Directory.Exists(path))
             {
-                if (IsEmpty(cancellationToken))
-                    return [];
-
+                // A link to the current log leads nowhere while the log is rotated.
+                return [];
+            }
+            catch (InputException e)
+                when (attempt < Attempts && e.InnerException is null or FileNotFoundException or DirectoryNotFoundException)
+            {
                 // A listed file disappeared a moment later, which is normal during rotation.
-                if (attempt == Attempts)
-                    throw;
             }
         }
     }
 
-    /// <summary>Whether the folder exists but has no matching file.</summary>
-    private bool IsEmpty(CancellationToken cancellationToken)
+    private void ThrowIfNoFolder()
     {
         var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
         if (!Directory.Exists(folder))
         {
             do
                 folder = Path.GetDirectoryName(folder) ?? folder;
-            while (folder.AsSpan().ContainsAny('*', '?'));
+            while (Glob.HasWildcards(folder));
         }
 
         if (!Directory.Exists(folder))
@@ -236,16 +242,6 @@ internal sealed class FoundFiles(
             throw new InputException(
                 $"The folder {folder} of the input {path} does not exist on this silo. "
                 + $"Create it, or mount it under the same path on all silos.");
-        }
-
-        try
-        {
-            InputListing.Check([path], cancellationToken);
-            return false;
-        }
-        catch (InputException e) when (e.InnerException is null)
-        {
-            return true;
         }
     }
 

@@ -12,7 +12,7 @@ namespace Cluster.Silo.Streams.Inputs.Stored;
 /// <summary>The files that a store path matches. A stored file appears whole and is never renamed, so its path names its part.</summary>
 internal sealed class StoredFileSource<T>(
     string path, string? encoding, LineFormat<T> format, FileStores stores, int maxLineBytes, TimeProvider time, ILogger logger)
-    : IStreamSource<T>
+    : IStreamSource<T>, IFileSource
 {
     /// <summary>How long a replaced file may go unnoticed. Stores charge for each listing.</summary>
     private static readonly TimeSpan ListingLifetime = TimeSpan.FromSeconds(5);
@@ -25,6 +25,10 @@ internal sealed class StoredFileSource<T>(
     // The record parser would take a cancellation for a bad record. Requests end by their timeouts.
     public StoreInputs Inputs { get; } = new(stores, CancellationToken.None);
 
+    public DateTimeOffset StreamStartedAt { get; set; }
+
+    public GlobOptions Globbing { get; set; }
+
     public LineFormat<T> Format => format;
 
     public int MaxLineBytes => maxLineBytes;
@@ -36,7 +40,7 @@ internal sealed class StoredFileSource<T>(
         [.. (await (_versions = ListAsync(cancellationToken))).Keys];
 
     public async ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) =>
-        await _place.Store.MatchAsync(_place.Key, cancellationToken) is [];
+        await _place.Store.MatchAsync(_place.Key, cancellationToken, Globbing) is [];
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         new(new StoredFileReader<T>(this, part, position is null ? new() : JsonSerializer.Deserialize<StoredPosition>(position)!));
@@ -65,7 +69,7 @@ internal sealed class StoredFileSource<T>(
         try
         {
             var (store, key) = _place;
-            var files = (await store.MatchAsync(key, cancellationToken))
+            var files = (await store.MatchAsync(key, cancellationToken, Globbing))
                 .Where(file => file.Length > 0 && (!format.IsTable || DataFiles.IsData(key, file.Key))).ToList();
             await StoredDeltaFolders.RefuseAsync(store, key, files.Select(file => file.Key), cancellationToken);
             return files.ToDictionary(file => store.PathOf(file.Key), file => file.Version);

@@ -1,6 +1,6 @@
 using Cluster.Formats;
 
-namespace Cluster.Silo.Files;
+namespace Cluster.Silo.Data.Messages;
 
 /// <summary>A <see cref="TextFormat"/> in a message. Its own assembly does not know Orleans.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TextFormat")]
