@@ -8,8 +8,10 @@ internal static partial class CsvDetection
 {
     public const int SampleBytes = 1 << 18;
 
+    /// <summary>The separators that readers try.</summary>
+    public const string Separators = ",;\t|";
+
     private const int SampleRows = 1000;
-    private static readonly byte[] Separators = [(byte)',', (byte)';', (byte)'\t', (byte)'|'];
 
     /// <summary>Returns the dialect and the start of the data rows.</summary>
     /// <param name="sample">The first bytes of the text, at most <see cref="SampleBytes"/>.</param>
@@ -22,7 +24,7 @@ internal static partial class CsvDetection
         var text = sample[skipped..].ToArray();
         var isCut = sample.Length >= SampleBytes;
         var firstLine = skipped > 0 ? 2 : 1;
-        var separators = (settings.Separator ?? declared) is { } given ? [given] : Separators;
+        var separators = (settings.Separator ?? declared) is { } given ? [given] : Encoding.ASCII.GetBytes(Separators);
         var (dialect, rows) = settings.IsEdgeList
             ? ReadEdges(text, (candidate, syntax) => Read(text, candidate, firstLine, isCut, syntax), separators, settings, path)
             : separators.Select(candidate => (new CsvDialect(candidate, false, []), Rows: Read(text, candidate, firstLine, isCut)))

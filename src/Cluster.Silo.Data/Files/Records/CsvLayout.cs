@@ -12,7 +12,6 @@ namespace Cluster.Silo.Files.Records;
 internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
 {
     private const int MaxRowsAbove = 20;
-    private static readonly char[] Separators = [',', ';', '\t', '|'];
 
     /// <summary>The minimum number of fields in a row. Some programs end only the header with a separator.</summary>
     public int MinFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
@@ -27,7 +26,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     {
         CsvLayout? best = null;
         (int Matches, string[] Values) nearest = (-1, []);
-        foreach (var separator in options.Separator is { } given ? [given] : Separators)
+        foreach (var separator in options.Separator?.ToString() ?? CsvDetection.Separators)
         {
             using var reader = Open(text, separator);
             for (var row = 0; row < MaxRowsAbove && reader.MoveNext(); row++)

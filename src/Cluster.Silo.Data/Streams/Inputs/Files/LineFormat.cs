@@ -63,7 +63,7 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
     private const byte Quote = (byte)'"';
 
     /// <summary>The characters that may be adjacent to a quoted value.</summary>
-    private readonly byte[] _borders = Encoding.UTF8.GetBytes($"{options.Separator?.ToString() ?? ",;\t|"}\"\r\n");
+    private readonly byte[] _borders = Encoding.UTF8.GetBytes($"{options.Separator?.ToString() ?? CsvDetection.Separators}\"\r\n");
 
     public override bool NeedsBeginning => true;
 
