@@ -196,7 +196,8 @@ public sealed class StoreJobTests(StoreSilos silos)
         var streams = silos.Client.Streams;
         silos.Failures["open events/1.txt"] = 3;
         await silos.Store.PutAsync("events/1.txt", "a\na"u8.ToArray(), Token);
-        var stream = await streams.From(new TextFiles("store://main/events")).CountByKey().ToView("events").StartAsync("events", Token);
+        var stream = await streams.From(new TextFiles("store://main/events/[12].txt")).CountByKey().ToView("events")
+            .StartAsync("events", Token);
         await ShowsAsync("[a, 2]");
 
         await silos.Store.PutAsync("events/1.txt", "b\na\na\n"u8.ToArray(), Token);

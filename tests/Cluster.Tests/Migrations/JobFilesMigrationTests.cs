@@ -13,18 +13,22 @@ public sealed class JobFilesMigrationTests
     /// <summary>The files of a running job, as 0.5.0 stored them.</summary>
     private const string Files = """
         [{"Path":"/data/a.csv.gz","Length":4949,"ModifiedTicks":-639347503943363885,
-        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,"IsZstd":false,"IsWorkbook":false,"Sheet":null},
+        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,
+        "IsZstd":false,"IsWorkbook":false,"Sheet":null},
         "Fingerprint":4901315058907812595,"Sources":1,"IsParquet":false,"Version":null},
         {"Path":"/data/openpyxl.xlsx","Length":5485,"ModifiedTicks":-639347503943278047,
-        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,"IsZstd":false,"IsWorkbook":true,"Sheet":null},
+        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,
+        "IsZstd":false,"IsWorkbook":true,"Sheet":null},
         "Fingerprint":-598295946251572893,"Sources":1,"IsParquet":false,"Version":null},
         {"Path":"/data/plain.csv","Length":12900,"ModifiedTicks":639347503943323885,"Format":null,
         "Fingerprint":4916323116723897668,"Sources":1,"IsParquet":false,"Version":null},
         {"Path":"/data/sales.csv.zst","Length":3714,"ModifiedTicks":-639347503943280226,
-        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,"IsZstd":true,"IsWorkbook":false,"Sheet":null},
+        "Format":{"CodePage":65001,"MarkBytes":0,"IsGzip":true,"CanSplit":false,"LooksUtf8":false,
+        "IsZstd":true,"IsWorkbook":false,"Sheet":null},
         "Fingerprint":1951117372692921278,"Sources":1,"IsParquet":false,"Version":null},
         {"Path":"/data/wide.csv","Length":25802,"ModifiedTicks":-639347503943458897,
-        "Format":{"CodePage":1200,"MarkBytes":2,"IsGzip":false,"CanSplit":true,"LooksUtf8":false,"IsZstd":false,"IsWorkbook":false,"Sheet":null},
+        "Format":{"CodePage":1200,"MarkBytes":2,"IsGzip":false,"CanSplit":true,"LooksUtf8":false,
+        "IsZstd":false,"IsWorkbook":false,"Sheet":null},
         "Fingerprint":-2448632808839468104,"Sources":1,"IsParquet":false,"Version":null}]
         """;
 
