@@ -191,7 +191,7 @@ internal sealed record TextFormat(TextContainer Container, int CodePage, int Mar
     /// <summary>The error for a line that is not valid.</summary>
     public string Refusal(string path, long line) => $"Line {line} of {path} is not {Name} text. "
         + "Set the encoding option to the file's encoding, such as windows-1252 or utf-16, "
-        + $"or to {Name}{TextEncodings.Lossy} to accept damaged bytes. If the file is an archive, extract it.";
+        + $"or to {Name}{TextEncodings.Lossy} to accept damaged bytes and NULs. If the file is an archive, extract it.";
 
     private static TextContainer CompressionOf(ReadOnlySpan<byte> head, string path) => head switch
     {
