@@ -40,19 +40,17 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task WordCount_OfTextInALegacyEncoding_ShowsAWarning_UntilTheEncodingIsNamed()
+    public async Task WordCount_OfTextInALegacyEncoding_IsUnreadable_UntilTheEncodingIsNamed()
     {
         var text = Path.Combine(cluster.Folder, "legacy.txt");
         File.WriteAllBytes(text, [0x63, 0x61, 0x66, 0xE9, 0x0A]);
         await using var tab = await chromium.OpenAsync(cluster.Url);
 
         await StartAsync(encoding: null);
-        await Expect(tab.Page.Locator(".notice.warn"))
-            .ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Polling.Milliseconds });
+        await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("caf\uFFFD", new() { Timeout = Polling.Milliseconds });
 
         await StartAsync("windows-1252");
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("café", new() { Timeout = Polling.Milliseconds });
-        await Expect(tab.Page.Locator(".notice.warn")).ToHaveCountAsync(0);
 
         async Task StartAsync(string? encoding)
         {

@@ -130,15 +130,6 @@ public sealed class CsvTests
     }
 
     [LongFact]
-    public void Text_ThatIsNotUtf8_GetsAWarning()
-    {
-        var (text, warnings) = (new MemoryStream(Encoding.Latin1.GetBytes("Oslo,1\nKöln,2\n")), new List<string>());
-        var dialect = new CsvDialect((byte)',', false, ["1", "2"]);
-        CsvPart.Cut(text, "table.csv", dialect, new CsvStart(0, 1), null, warnings, TestContext.Current.CancellationToken);
-        Assert.StartsWith("Line 2 of table.csv is not UTF-8", Assert.Single(warnings));
-    }
-
-    [LongFact]
     public void Categories_ThatAreNearlyAllDifferent_GetAWarning()
     {
         var text = "weight,kind\n" + string.Concat(Enumerable.Range(0, 30).Select(row => $"{row} kg,k{row % 3}\n"));

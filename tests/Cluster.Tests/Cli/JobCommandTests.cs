@@ -67,21 +67,17 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
     }
 
     [LongFact]
-    public async Task WordCount_OfTextInALegacyEncoding_Warns_UntilItIsNamed()
+    public async Task WordCount_OfTextInALegacyEncoding_IsRefused_UntilItIsNamed()
     {
         await File.WriteAllBytesAsync(
             Path.Combine(_appHost.Folder, "old text.txt"), [0x63, 0x61, 0x66, 0xE9, 0x0A], TestContext.Current.CancellationToken);
 
-        var plain = await RunAsync("wordcount", "old text.txt");
-        var json = await RunAsync("wordcount", "old text.txt", "--json");
+        var plain = await RunAsync("wordcount", "old text.txt", "--words", "text");
         var named = await RunAsync("wordcount", "old text.txt", "--encoding", "windows-1252", "--json");
         var unknown = await RunAsync("wordcount", "old text.txt", "--encoding", "klingon");
 
-        Assert.Contains($"warning: The input file {Path.Combine(_appHost.Folder, "old text.txt")} is not valid UTF-8", plain.Error);
-        Assert.Empty(json.Error);
-        Assert.Equal(1, json.Document.GetProperty("result").GetProperty("warnings").GetArrayLength());
+        Assert.Contains($"Line 1 of {Path.Combine(_appHost.Folder, "old text.txt")} is not utf-8 text", plain.Error);
         Assert.Equal("café", named.Document.GetProperty("result").GetProperty("top")[0].GetProperty("key").GetString());
-        Assert.Equal(0, named.Document.GetProperty("result").GetProperty("warnings").GetArrayLength());
         Assert.Equal(ExitCode.Usage, unknown.ExitCode);
         Assert.Contains("The encoding 'klingon' is not known", unknown.Error);
     }

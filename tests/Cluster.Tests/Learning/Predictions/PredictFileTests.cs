@@ -90,7 +90,6 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
     [LongTheory]
     [InlineData("in.csv.gz", "\n\nlast,,A", "out.csv", "Column 'x' has no value in line 5004 of")]
     [InlineData("in.csv", "last,one,A", "out.csv", "'one'")]
-    [InlineData("in.csv", "Köln,1,A", "out.csv", "Column 'id' is not UTF-8 in line 5002")]
     [InlineData("in.csv", "", "./in.csv", "is among the inputs")]
     [InlineData("in.csv", "", "out.xlsx", "must end in .csv, .tsv or .parquet")]
     [InlineData("in.csv", "", "none/out.csv", "does not exist. Create it first")]

@@ -2,7 +2,6 @@ using System.Text;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
-using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
