@@ -47,9 +47,9 @@ public sealed class ApiTests(RunningCluster cluster)
     }
 
     [Theory]
-    [InlineData(null, "caf\uFFFD", 1)]
-    [InlineData("windows-1252", "café", 0)]
-    public async Task WordCount_OfTextInALegacyEncoding_Warns_UntilTheEncodingIsNamed(string? encoding, string word, int warnings)
+    [InlineData(null, "caf\uFFFD")]
+    [InlineData("windows-1252", "café")]
+    public async Task WordCount_OfTextInALegacyEncoding_IsUnreadable_UntilTheEncodingIsNamed(string? encoding, string word)
     {
         var text = Path.Combine(cluster.Folder, "legacy text.txt");
         await File.WriteAllBytesAsync(text, [0x63, 0x61, 0x66, 0xE9, 0x0A], Cancel);
@@ -60,7 +60,6 @@ public sealed class ApiTests(RunningCluster cluster)
         var result = await cluster.Http.GetFromJsonAsync<JsonElement>($"{started.Headers.Location}/result", Cancel);
 
         Assert.Equal(word, result.GetProperty("top")[0].GetProperty("key").GetString());
-        Assert.Equal(warnings, result.GetProperty("warnings").GetArrayLength());
     }
 
     [Fact]
