@@ -19,6 +19,13 @@ public enum StreamState
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStatus")]
 public sealed record StreamStatus
 {
+    // Arrays, as in the statuses that users have stored.
+    [Id(20)]
+    private readonly StreamOperator[]? _operators;
+
+    [Id(42)]
+    private readonly TableCopy[]? _copies;
+
     /// <summary>Gets the stream's name.</summary>
     [Id(0)]
     public required string Name { get; init; }
@@ -118,17 +125,15 @@ public sealed record StreamStatus
 
     /// <summary>Gets warnings that explain why events are missing from results, windows stay open or predictions may be wrong.</summary>
     [Id(19)]
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 
     /// <summary>
     /// Gets the stream's graph: its sources, stages, sinks and views, each after its inputs. Empty while the stream is not running.
     /// </summary>
-    [Id(20)]
-    public IReadOnlyList<StreamOperator> Operators { get; init; } = [];
+    public IReadOnlyList<StreamOperator> Operators { get => _operators ?? []; init => _operators = value?.ToArray(); }
 
     /// <summary>Gets the state of each plain copy of a PostgreSQL table. Empty for other streams.</summary>
-    [Id(42)]
-    public IReadOnlyList<TableCopy> Copies { get; init; } = [];
+    public IReadOnlyList<TableCopy> Copies { get => _copies ?? []; init => _copies = value?.ToArray(); }
 
     /// <summary>Gets whether <see cref="Problem"/> is only about some of the <see cref="Copies"/>, while the others continue.</summary>
     [Id(43)]
