@@ -42,7 +42,7 @@ public sealed partial class ClusterData
     /// <exception cref="ArgumentException">An option is out of range, or the ID belongs to a job with different options.</exception>
     public async Task<DataJob> StartAsync(string jobId, JobOptions options, CancellationToken cancellationToken = default)
     {
-        JobOptionsValidation.ThrowIfInvalid(jobId, options?.Checked()!);
+        JobOptionsValidation.ThrowIfInvalid(jobId, options);
         await _grains.GetGrain<IJobGrain>(jobId).SubmitAsync(JobOptionsValidation.Portable(options), cancellationToken)
             .ConfigureAwait(false);
         return Get(jobId);
@@ -56,7 +56,7 @@ public sealed partial class ClusterData
     /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public async Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken = default)
     {
-        JobOptionsValidation.ThrowIfInvalid(options?.Checked()!);
+        JobOptionsValidation.ThrowIfInvalid(options);
         var check = _grains.GetGrain<IJobCheckGrain>(0);
         return await check.CheckAsync(JobOptionsValidation.Portable(options), cancellationToken).ConfigureAwait(false);
     }

@@ -12,7 +12,7 @@ internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Gra
 
     public async Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken)
     {
-        JobOptionsValidation.ThrowIfInvalid(options.Checked());
+        JobOptionsValidation.ThrowIfInvalid(options);
         var spec = JobSpecs.Of(options);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var token = stop.Token;

@@ -88,7 +88,7 @@ internal sealed partial class JobGrain(
 
     public async Task SubmitAsync(JobOptions options, CancellationToken cancellationToken)
     {
-        JobOptionsValidation.ThrowIfInvalid(Id, options.Checked());
+        JobOptionsValidation.ThrowIfInvalid(Id, options);
         var spec = JobSpecs.Of(options);
         CheckAccess(spec.Output);
         await tables.CheckCallerAsync(spec, cancellationToken);

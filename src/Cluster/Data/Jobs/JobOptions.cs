@@ -7,9 +7,6 @@ namespace Cluster.Data;
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobOptions")]
 public abstract record JobOptions
 {
-    /// <summary>These options as a kind that <see cref="JobOptionsValidation"/> knows.</summary>
-    internal virtual JobOptions Checked() => this;
-
     /// <summary>
     /// Gets the input files, folders and globs (<c>*</c>, <c>?</c>, <c>**</c>), as absolute or store paths. Folders are read recursively,
     /// skipping names that begin with a dot. Each path must match something. A file that matches several paths is read once.

@@ -29,7 +29,7 @@ internal static class JobOptionsValidation
     {
         ArgumentNullException.ThrowIfNull(options);
         Check(options.Paths is { Count: > 0 }, nameof(options.Paths), "At least one path must be given.");
-        var isPipeline = options is MapReduceOptions { Settings: { } settings } && settings.ContainsKey(PipelinePlan.Setting);
+        var isPipeline = options is PipelineOptions;
         foreach (var path in options.Paths.Where(path => !(isPipeline && path.AsSpan().StartsWith(SourceSettings.TablePrefix))))
             CheckPath(path, nameof(options.Paths));
 
@@ -62,7 +62,7 @@ internal static class JobOptionsValidation
                 Check(!string.IsNullOrWhiteSpace(own.Reducer), nameof(own.Reducer), "Reducer must be the full name of a class.");
                 Check(own.Settings is not null, nameof(own.Settings), "Settings must not be null; leave them out for none.");
                 break;
-            default:
+            case not PipelineOptions:
                 throw new ArgumentException(
                     $"{options.GetType()} is not a kind of job; use {nameof(WordCountOptions)} or {nameof(MapReduceOptions)}.",
                     nameof(options));
@@ -89,7 +89,7 @@ internal static class JobOptionsValidation
             Paths = own.Paths.ToArray(),
             Settings = own.Settings.ToDictionary(StringComparer.Ordinal),
         },
-        _ => options,
+        _ => options with { Paths = options.Paths.ToArray() },
     };
 
     private static void CheckPath(string? path, string option) =>

@@ -76,7 +76,7 @@ internal static class PipelineJob
                 .ConfigureAwait(false);
             root = await queries.ResolveAsync(counted ?? node, root, cancellationToken).ConfigureAwait(false);
             var options = PipelineOptions.Of(plan with { Root = root }) with { Output = output };
-            JobOptionsValidation.ThrowIfInvalid(options.Checked());
+            JobOptionsValidation.ThrowIfInvalid(options);
             var code = await data.Uploader.ShipAsync(writer.Assemblies, cancellationToken).ConfigureAwait(false);
             try
             {

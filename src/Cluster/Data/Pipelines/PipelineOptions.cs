@@ -17,18 +17,4 @@ internal sealed record PipelineOptions : JobOptions
 
     public static PipelineOptions Of(PipelinePlan plan) =>
         new() { Plan = plan.Write(), Paths = plan.Root.Sources().Select(source => source.Settings.Path).Distinct().ToArray() };
-
-    internal override JobOptions Checked() => new MapReduceOptions
-    {
-        Paths = Paths,
-        Output = Output,
-        Format = Format,
-        Top = Top,
-        SplitBytes = SplitBytes,
-        Partitions = Partitions,
-        Encoding = Encoding,
-        Mapper = Kind,
-        Reducer = Kind,
-        Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = Plan },
-    };
 }

@@ -19,9 +19,6 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PlanStatic>? Statics { get; init; }
 
-    /// <summary>Makes <see cref="JobOptionsValidation"/> accept the paths of tables.</summary>
-    public const string Setting = "cluster.pipeline";
-
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     public string Write() => JsonSerializer.Serialize(this, Compact);
