@@ -79,12 +79,16 @@ internal static partial class TextFiles
     public static string OriginalIn(string column) => Copies.Count == 0 ? column
         : $"coalesce(map({Database.List(Copies.Values)}, {Database.List(Copies.Keys.Select(key => key.File))})[{column}], {column})";
 
-    /// <summary>Checks the files of calls that DuckDB reads by its own rules, whatever their paths are computed from.</summary>
+    /// <summary>Checks the files of tables and calls that DuckDB reads by its own rules, whatever their paths are computed from.</summary>
     /// <exception cref="QueryException">A file cannot be decompressed, or is in UTF-16 without the option for that.</exception>
     public static void CheckCalls(DuckDBConnection database, IEnumerable<JsonObject> calls, List<DuckDBParameter> parameters, int threads)
     {
         foreach (var call in calls)
         {
+            // A name that our rules do not resolve, such as a file: URL.
+            if (Text(call, "table_name") is { } name && TextFormat.CompressionOf(name) != TextContainer.None)
+                CheckWhole(FilesIn(database, $"FROM read_blob({SqlText.Quoted(name)})", []), threads);
+
             if (call["function"]?["children"] is not (JsonArray and [{ } argument, ..]))
                 continue;
 
@@ -130,10 +134,12 @@ internal static partial class TextFiles
         (listing["function_name"], listing["children"]) = ("read_blob", new JsonArray(listing["children"]![0]!.DeepClone()));
         var table = new JsonObject { ["type"] = "TABLE_FUNCTION", ["function"] = listing };
         var rows = ParseTree.ToText(database, QueryTree.ToStatement(QueryTree.SelectAll(table)));
-        var used = ResultColumns.Used(database, rows, parameters);
-        return Database.Rows(database, $"SELECT filename FROM ({rows}) WHERE size > 0", row => row.GetString(0), used)
-            .ConvertAll(name => File.Exists(name) ? name : FileGrants.Resolve(name));
+        return FilesIn(database, rows, ResultColumns.Used(database, rows, parameters));
     }
+
+    private static List<string> FilesIn(DuckDBConnection database, string blobs, IEnumerable<DuckDBParameter> parameters) =>
+        Database.Rows(database, $"SELECT filename FROM ({blobs}) WHERE size > 0", row => row.GetString(0), parameters)
+            .ConvertAll(name => File.Exists(name) ? name : FileGrants.Resolve(name));
 
     /// <summary>DuckDB refuses invalid text unless an option excuses it, but takes UTF-16 for valid UTF-8.</summary>
     private static void NoteUtf8(string file)

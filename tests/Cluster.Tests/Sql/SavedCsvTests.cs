@@ -95,6 +95,19 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
         Assert.Contains($"49.{ending}.gz is damaged", (await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query))).Message);
     }
 
+    [LongFact]
+    public async Task CompressedFile_ThatIsCutOff_IsRefusedUnderAFileUrl()
+    {
+        var whole = Packed.Gzip(Encoding.UTF8.GetBytes(string.Join('\n', Enumerable.Range(1, 50_000))));
+        var query = $"SELECT count(*)::INT FROM '{new Uri(_folder.File("numbers.csv.gz")).AbsoluteUri}'";
+        File.WriteAllBytes(_folder.File("numbers.csv.gz"), whole);
+        Assert.Equal(50_000, (await AskAsync(query)).Rows[0][0]);
+
+        File.WriteAllBytes(_folder.File("numbers.csv.gz"), whole[..(whole.Length / 2)]);
+
+        Assert.Contains("numbers.csv.gz is damaged", (await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query))).Message);
+    }
+
     [LongTheory]
     [InlineData("csv", "city\nKöln\n")]
     [InlineData("json", "{\"city\":\"Köln\"}\n")]
