@@ -6,6 +6,7 @@ using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Silo;
 using Cluster.Silo.Backup;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;
@@ -127,7 +128,7 @@ public static class ClusterSiloBuilderExtensions
         builder.AddBackups();
         SchedulerWatch.AddTo(services);
         builder.AddGrainService<SiloLoads>();
-        services.AddSingleton<ISiloLoadsClient, SiloLoadsClient>();
+        services.AddSingleton<SiloCalls<ISiloLoads>>();
         return builder;
     }
 
@@ -176,7 +177,7 @@ public static class ClusterSiloBuilderExtensions
         builder.Services.AddPeerWatch();
         builder.Services.AddSingleton<ProcessorUse>();
         builder.AddGrainService<SiloFigures>();
-        builder.Services.AddSingleton<ISiloFiguresClient, SiloFiguresClient>();
+        builder.Services.AddSingleton<SiloCalls<ISiloFigures>>();
     }
 
     /// <summary>Narrows the bounds that the application left unset around our probe timeout. Orleans rejects one out of bounds.</summary>

@@ -87,18 +87,11 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWait
 
     private async Task<ShardWaits?> CollectAsync(int shard)
     {
-        try
-        {
-            var waits = await GrainFactory.GetGrain<ILockShardGrain>(shard).WaitsAsync(ofOwners: true).WaitAsync(CollectTimeout, time);
-            if (waits.Locks.Length == 0)
-                _suspects.Remove(shard);
-            return waits;
-        }
-        catch (Exception e) when (IsTransportFailure(e))
-        {
-            logger.NoAnswer(e, $"lock shard {shard}");
-            return null;
-        }
+        var waits = await GrainFactory.GetGrain<ILockShardGrain>(shard).WaitsAsync(ofOwners: true)
+            .OrNullAfterAsync(CollectTimeout, time, e => logger.NoAnswer(e, $"lock shard {shard}"));
+        if (waits is { Locks: [] })
+            _suspects.Remove(shard);
+        return waits;
     }
 
     private async Task BreakAsync(WaitGraph graph)
@@ -127,18 +120,9 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWait
         if (ofClient.Key.Route.Length == 0)
             return entries;
 
-        try
-        {
-            var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route, null));
-            var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)]).WaitAsync(CollectTimeout, time);
-            return entries.Where((_, i) => answers[i]);
-        }
-        catch (Exception e) when (IsTransportFailure(e))
-        {
-            logger.NoAnswer(e, entries[0].Contender.Client);
-            return [];
-        }
+        var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route, null));
+        var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)])
+            .OrNullAfterAsync(CollectTimeout, time, e => logger.NoAnswer(e, entries[0].Contender.Client));
+        return answers is null ? [] : entries.Where((_, i) => answers[i]);
     }
-
-    private static bool IsTransportFailure(Exception e) => e is TimeoutException or OrleansException or ClientNotAvailableException;
 }

@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Sagas.Hosting;
 using Cluster.Silo.Transactions.Hosting;
@@ -43,7 +44,7 @@ public static class ClusterTransactionsSiloBuilderExtensions
             provider.GetRequiredService<ILocalSiloDetails>().Name));
         services.AddSingleton<TransactionMetrics>();
         builder.AddGrainService<TransactionWatch>();
-        services.AddSingleton<ITransactionWatchClient, TransactionWatchClient>();
+        services.AddSingleton<SiloCalls<ITransactionWatch>>();
         services.AddSingleton<TransactionWaits>();
         services.AddSingleton<IWaitSource>(provider => provider.GetRequiredService<TransactionWaits>());
         services.AddClusterTransactions();

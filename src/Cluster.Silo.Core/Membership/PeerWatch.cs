@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Cluster.Silo.Compute;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -16,7 +17,7 @@ internal sealed partial class PeerWatch(
     IClusterMembershipService membership,
     ILocalSiloDetails local,
     ISiloPing ping,
-    ISiloFiguresClient silos,
+    SiloCalls<ISiloFigures> silos,
     BackgroundClock clock,
     SiloConnections connections,
     IOptions<ClusterMembershipOptions> options,
@@ -202,7 +203,7 @@ internal sealed partial class PeerWatch(
         foreach (var peer in _view.Peers.Where(peer => warns && !peer.Address.Equals(silo)))
         {
             // A silo that misses this call pings the suspect when it has to vote.
-            silos.SuspectAsync(peer.Address, silo).Ignore();
+            silos.At(peer.Address).SuspectAsync(silo).Ignore();
         }
 
         if (wasCalm && !_view.AllPeersRespond)

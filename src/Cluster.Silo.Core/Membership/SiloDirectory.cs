@@ -1,4 +1,5 @@
 using Cluster.Membership;
+using Cluster.Silo.Compute;
 using Orleans.Concurrency;
 using Orleans.Runtime;
 
@@ -6,7 +7,7 @@ namespace Cluster.Silo.Membership;
 
 [StatelessWorker]
 [GrainType("silodirectory")]
-internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloFiguresClient figures, TimeProvider time)
+internal sealed class SiloDirectory(IClusterMembershipService membership, SiloCalls<ISiloFigures> figures, TimeProvider time)
     : Grain, ISiloDirectory
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
@@ -22,14 +23,14 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
 
     public async Task<int> LeaveAsync(string silo, CancellationToken cancellationToken)
     {
-        var active = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToList();
+        var active = figures.ActiveMembers;
         var leaving = active.Where(member => member.Name == silo).MaxBy(member => member.SiloAddress.Generation)
             ?? throw new ArgumentException(
                 $"No silo named '{silo}' is running. These are: "
                     + $"{string.Join(", ", active.Select(member => member.Name).Order(StringComparer.Ordinal))}.");
         try
         {
-            return await figures.LeaveAsync(leaving.SiloAddress);
+            return await figures.At(leaving.SiloAddress).LeaveAsync();
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException)
         {
@@ -39,7 +40,10 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
 
     private async Task<SiloInfo> DescribeAsync(ClusterMember member, CancellationToken cancellationToken)
     {
-        var measured = member.Status == SiloStatus.Active ? await MeasureAsync(member, cancellationToken) : null;
+        // A silo that does not answer is listed without statistics. It may be failing, and must not delay the list of the others.
+        var measured = member.Status == SiloStatus.Active
+            ? await figures.At(member.SiloAddress).MeasureAsync().OrNullAfterAsync(ResponseTimeout, time, null, cancellationToken)
+            : null;
         return new SiloInfo(
             member.Name,
             member.SiloAddress.ToString(),
@@ -53,18 +57,5 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
             StorageProblem = measured?.StorageProblem,
             Backup = measured?.Backup,
         };
-    }
-
-    private async Task<SiloMeasurement?> MeasureAsync(ClusterMember member, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await figures.MeasureAsync(member.SiloAddress).WaitAsync(ResponseTimeout, time, cancellationToken);
-        }
-        catch (Exception failure) when (failure is TimeoutException or OrleansException)
-        {
-            // List the silo without statistics. It may be failing, and must not delay the list of the others.
-            return null;
-        }
     }
 }

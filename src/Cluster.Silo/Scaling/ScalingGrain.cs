@@ -1,4 +1,5 @@
 using Cluster.Membership;
+using Cluster.Silo.Compute;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 
@@ -12,8 +13,7 @@ namespace Cluster.Silo.Scaling;
 [GrainType("scaling")]
 internal sealed class ScalingGrain(
     [PersistentState("scaling", "Default")] IPersistentState<ScalingState> stored,
-    IClusterMembershipService membership,
-    ISiloLoadsClient loads,
+    SiloCalls<ISiloLoads> loads,
     IOptions<ClusterRegistersOptions> registers,
     TimeProvider time) : Grain, IScalingGrain
 {
@@ -38,27 +38,14 @@ internal sealed class ScalingGrain(
 
     private async Task MeasureAsync(CancellationToken cancellationToken)
     {
-        var active = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
-        var measured = await Task.WhenAll(active.Select(member => MeasureAsync(member.SiloAddress, cancellationToken)));
+        var measured = await Task.WhenAll(
+            loads.Active.Select(silo => loads.At(silo).MeasureAsync().OrNullAfterAsync(Answer, time, null, cancellationToken)));
         var now = time.GetUtcNow();
         _advice = _rule.Evaluate(now, measured);
         if (stored.State.Wanted != _rule.Wanted || now - stored.State.At > Validity / 2)
         {
             stored.State = new ScalingState { Wanted = _rule.Wanted, At = now };
             await stored.WriteStateAsync(cancellationToken);
-        }
-    }
-
-    private async Task<SiloLoad?> MeasureAsync(SiloAddress silo, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await loads.MeasureAsync(silo).WaitAsync(Answer, time, cancellationToken);
-        }
-        catch (Exception failure) when (failure is TimeoutException or OrleansException)
-        {
-            // The silo may be failing, or run a version that does not measure its load.
-            return null;
         }
     }
 }

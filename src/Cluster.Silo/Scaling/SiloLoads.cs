@@ -4,7 +4,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Runtime;
-using Orleans.Runtime.Services;
 using Orleans.Services;
 
 namespace Cluster.Silo.Scaling;
@@ -15,17 +14,6 @@ internal interface ISiloLoads : IGrainService
 {
     [Alias("MeasureAsync")]
     Task<SiloLoad> MeasureAsync();
-}
-
-/// <summary>Reaches the <see cref="ISiloLoads"/> of a silo.</summary>
-internal interface ISiloLoadsClient : IGrainServiceClient<ISiloLoads>
-{
-    Task<SiloLoad> MeasureAsync(SiloAddress silo);
-}
-
-internal sealed class SiloLoadsClient(IServiceProvider services) : GrainServiceClient<ISiloLoads>(services), ISiloLoadsClient
-{
-    public Task<SiloLoad> MeasureAsync(SiloAddress silo) => GetGrainService(silo).MeasureAsync();
 }
 
 [Reentrant]

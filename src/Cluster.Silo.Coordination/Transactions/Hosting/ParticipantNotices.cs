@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
@@ -11,7 +12,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// Batches one-way notices between participants, and sends them after a delay to each recipient's last known silo. Thread-safe.
 /// </summary>
 internal sealed class ParticipantNotices(
-    ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local,
+    ParticipantHosts hosts, SiloCalls<ITransactionWatch> watches, ILocalSiloDetails local,
     TimeProvider time, IFatalErrorHandler fatal, ILogger<ParticipantNotices> logger)
     : SiloLoop(fatal)
 {
@@ -116,8 +117,7 @@ internal sealed class ParticipantNotices(
 
     private async Task SendAsync(string silo, List<ParticipantCall> calls)
     {
-        var members = membership.CurrentSnapshot.Members.Values;
-        if (members.FirstOrDefault(member => member.Status == SiloStatus.Active && member.Name == silo) is { } found)
-            await Task.WhenAll(calls.Chunk(CallsPerMessage).Select(watches.On(found.SiloAddress).NotifyAsync));
+        if (watches.ActiveMembers.FirstOrDefault(member => member.Name == silo) is { } found)
+            await Task.WhenAll(calls.Chunk(CallsPerMessage).Select(watches.At(found.SiloAddress).NotifyAsync));
     }
 }

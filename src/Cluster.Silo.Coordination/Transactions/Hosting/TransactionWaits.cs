@@ -1,4 +1,5 @@
 using Cluster.Messaging;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Locks.Deadlocks;
 using Cluster.Silo.Transactions.Protocol;
@@ -15,7 +16,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// Thread-safe.
 /// </summary>
 internal sealed class TransactionWaits(
-    IGrainFactory grains, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time,
+    IGrainFactory grains, SiloCalls<ITransactionWatch> silos, TimeProvider time,
     Lazy<TransactionRunner> runner, ILogger<TransactionWaits> logger) : IWaitSource
 {
     /// <summary>Deadlock detection ignores shorter waits.</summary>
@@ -63,9 +64,8 @@ internal sealed class TransactionWaits(
 
     private async Task<List<ParticipantWaits>> ListAsync(TimeSpan timeout)
     {
-        var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
         var waits = await Task.WhenAll(
-            members.Select(member => AskAsync(silos.On(member.SiloAddress).WaitsAsync(MinWait), member.Name, timeout)));
+            silos.ActiveMembers.Select(member => AskAsync(silos.At(member.SiloAddress).WaitsAsync(MinWait), member.Name, timeout)));
         return [.. waits.OfType<ParticipantWaits[]>().SelectMany(ofSilo => ofSilo)];
     }
 
@@ -92,17 +92,6 @@ internal sealed class TransactionWaits(
         }
     }
 
-    private async Task<TAnswer?> AskAsync<TAnswer>(Task<TAnswer> asked, string whom, TimeSpan timeout)
-        where TAnswer : class
-    {
-        try
-        {
-            return await asked.WaitAsync(timeout, time);
-        }
-        catch (Exception failure) when (failure is TimeoutException or OrleansException or ClientNotAvailableException)
-        {
-            logger.NotAsked(failure, whom);
-            return null;
-        }
-    }
+    private Task<TAnswer?> AskAsync<TAnswer>(Task<TAnswer> asked, string whom, TimeSpan timeout)
+        where TAnswer : class => asked.OrNullAfterAsync(timeout, time, failure => logger.NotAsked(failure, whom));
 }

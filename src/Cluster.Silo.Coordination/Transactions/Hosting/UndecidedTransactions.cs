@@ -1,4 +1,5 @@
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Watching;
@@ -13,9 +14,8 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// replica is the fallback if no quorum responds.
 /// </summary>
 internal sealed class UndecidedTransactions(
-    PromiseWatch promises, ParticipantHosts hosts, ReplicaStorage storage, ParticipantStore store, IClusterMembershipService membership,
-    ITransactionWatchClient silos, TimeProvider time,
-    ILogger<UndecidedTransactions> logger)
+    PromiseWatch promises, ParticipantHosts hosts, ReplicaStorage storage, ParticipantStore store, SiloCalls<ITransactionWatch> silos,
+    TimeProvider time, ILogger<UndecidedTransactions> logger)
 {
     private const int MaxConcurrentRequests = 64;
 
@@ -71,19 +71,11 @@ internal sealed class UndecidedTransactions(
     private async Task<(SiloAddress Silo, UndecidedTransaction[] Undecided)[]> AskAllAsync(
         Func<ITransactionWatch, Task<UndecidedTransaction[]>> ask)
     {
-        var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
-        var answers = await Task.WhenAll(members.Select(async member =>
+        var answers = await Task.WhenAll(silos.ActiveMembers.Select(async member =>
         {
-            try
-            {
-                return (member.SiloAddress, Undecided: (UndecidedTransaction[]?)await ask(silos.On(member.SiloAddress))
-                    .WaitAsync(ResponseTimeout, time));
-            }
-            catch (Exception failure) when (failure is TimeoutException or OrleansException)
-            {
-                logger.NotAsked(failure, member.Name);
-                return (member.SiloAddress, Undecided: (UndecidedTransaction[]?)null);
-            }
+            var asked = ask(silos.At(member.SiloAddress));
+            var undecided = await asked.OrNullAfterAsync(ResponseTimeout, time, failure => logger.NotAsked(failure, member.Name));
+            return (member.SiloAddress, Undecided: undecided);
         }));
         return [.. answers.Where(answer => answer.Undecided is not null).Select(answer => (answer.SiloAddress, answer.Undecided!))];
     }

@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Transactions;
 using Cluster.Transactions.Watching;
 using Microsoft.Extensions.Logging;
@@ -10,8 +11,8 @@ namespace Cluster.Silo.Transactions.Watching;
 [StatelessWorker(1), Reentrant]
 [GrainType("transactioninspector")]
 internal sealed class TransactionInspector(
-    IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time,
-    ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
+    SiloCalls<ITransactionWatch> silos, TransactionJournal journal, TimeProvider time, ILogger<TransactionInspector> logger)
+    : Grain, ITransactionInspector
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
@@ -67,7 +68,7 @@ internal sealed class TransactionInspector(
 
     private async Task<(List<TAnswer> Answers, List<string> Silent)> AskAllAsync<TAnswer>(Func<ITransactionWatch, Task<TAnswer>> ask)
     {
-        var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToList();
+        var members = silos.ActiveMembers;
         var answers = await Task.WhenAll(members.Select(member => AskAsync(member, ask)));
         return (
             [.. answers.Where(answer => answer.IsAnswered).Select(answer => answer.Answer!)],
@@ -79,7 +80,7 @@ internal sealed class TransactionInspector(
     {
         try
         {
-            return (true, await ask(silos.On(member.SiloAddress)).WaitAsync(ResponseTimeout, time));
+            return (true, await ask(silos.At(member.SiloAddress)).WaitAsync(ResponseTimeout, time));
         }
         catch (Exception failure)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
@@ -25,11 +26,11 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
     private readonly Links _links;
     private readonly string _silo;
     private readonly IClusterMembershipService _membership;
-    private readonly ITransactionWatchClient _silos;
+    private readonly SiloCalls<ITransactionWatch> _silos;
 
     public PeerSender(
         IGrainFactory grains, Lazy<TransactionRunner> runner, Links links, ILocalSiloDetails silo, IClusterMembershipService membership,
-        ITransactionWatchClient silos, ILogger<PeerSender> logger)
+        SiloCalls<ITransactionWatch> silos, ILogger<PeerSender> logger)
     {
         (_membership, _silos) = (membership, silos);
         (_grains, _runner, _links, _silo) = (grains, runner, links, silo.Name);
@@ -69,7 +70,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
             var (peer, answers) = (PeerAt(group.Key), group.ToArray());
             if (_links.TryNotify(peer.Back, LinkKind.ParticipantAnswers, answers))
                 continue;
-            (FindStopping(group.Key) is { } silo ? _silos.On(silo).ReceiveAsync(answers) : peer.Observer.ReceiveAsync(answers)).Ignore();
+            (FindStopping(group.Key) is { } silo ? _silos.At(silo).ReceiveAsync(answers) : peer.Observer.ReceiveAsync(answers)).Ignore();
         }
     }
 
