@@ -80,13 +80,6 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         }
     }
 
-    public async Task<LockStatus[]> DescribeAsync(string prefix, int limit)
-    {
-        await WaitForClientsAsync();
-        lock (_gate)
-            return [.. _shard!.Describe(prefix, limit, _host.Now)];
-    }
-
     public async Task<LockList> FindAsync(LockFilter filter, int limit)
     {
         await WaitForClientsAsync();

@@ -65,8 +65,6 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 
-    public Task<LockStatus[]> ListAsync(string prefix, int limit) => _shard!.DescribeAsync(prefix, limit);
-
     public Task<LockList> FindAsync(LockFilter filter, int limit) => _shard!.FindAsync(filter, limit);
 
     public Task<HolderNews> WatchHolderAsync(LockKey key, string watcher) => Task.FromResult(_shard!.WatchHolder(key, watcher));

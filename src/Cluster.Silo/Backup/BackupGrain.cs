@@ -102,14 +102,10 @@ internal sealed class BackupGrain(
             await tables.RestoreOneAsync(saved, copies, table, newName, Id, cancellationToken);
         });
 
-    public Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken)
+    public async Task<Guid> RestoreFromStoreAsync(
+        string path, bool replace, long tokensAbove, bool skipsDamaged, CancellationToken cancellationToken)
     {
-        _skipsDamaged = true;
-        return RestoreFromStoreAsync(path, replace, tokensAbove, cancellationToken);
-    }
-
-    public async Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken)
-    {
+        _skipsDamaged = skipsDamaged;
         await BeginRestoreAsync(replace);
         _copies = await RunAsync(() => stored.DownloadAsync(path, _upload!, cancellationToken));
         await RestoreAsync(replace, tokensAbove, cancellationToken);

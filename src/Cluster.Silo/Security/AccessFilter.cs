@@ -62,7 +62,6 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
             context.Result = reply switch
             {
                 JobStatus job => Redaction.Of(job),
-                IReadOnlyList<JobStatus> jobs => jobs.Select(Redaction.Of).ToArray(),
                 StreamStatus stream => Redaction.Of(stream),
                 IReadOnlyList<TrainingStatus> trainings => trainings.Select(Redaction.Of).ToArray(),
                 ModelDescription model => Redaction.Of(model),

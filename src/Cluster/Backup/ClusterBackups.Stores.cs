@@ -51,7 +51,7 @@ public sealed partial class ClusterBackups
     public Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(tokensAbove);
-        return InStoreAsync(path, grain => grain.RestoreIntactAsync(path, replace, tokensAbove, cancellationToken));
+        return InStoreAsync(path, grain => grain.RestoreFromStoreAsync(path, replace, tokensAbove, skipsDamaged: true, cancellationToken));
     }
 
     /// <summary>Adds one managed table of a backup to the running cluster. Nothing else changes, and no silo restarts.</summary>

@@ -76,7 +76,8 @@ public sealed partial class ClusterBackups
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         if (StorePaths.IsStorePath(path))
         {
-            return await InStoreAsync(path, silo => silo.RestoreFromStoreAsync(path, replace, tokensAbove, cancellationToken))
+            return await InStoreAsync(
+                path, silo => silo.RestoreFromStoreAsync(path, replace, tokensAbove, skipsDamaged: false, cancellationToken))
                 .ConfigureAwait(false);
         }
 

@@ -27,12 +27,9 @@ internal interface IBackupGrain : IGrainWithGuidKey
     Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken);
 
     /// <summary>Like <see cref="RestoreAsync"/>, for a backup in a store. Returns the ID of the restore.</summary>
+    /// <remarks>With <c>skipsDamaged</c>, it leaves out the tables that are damaged.</remarks>
     [Alias("RestoreFromStore"), ResponseTimeout("12:00:00")]
-    Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken);
-
-    /// <summary>Like <see cref="RestoreFromStoreAsync"/>, but leaves out the tables that are damaged.</summary>
-    [Alias("RestoreIntact"), ResponseTimeout("12:00:00")]
-    Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken);
+    Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, bool skipsDamaged, CancellationToken cancellationToken);
 
     [Alias("RestoreTable"), ResponseTimeout("12:00:00")]
     Task<bool> RestoreTableAsync(string path, string table, string newName, CancellationToken cancellationToken);

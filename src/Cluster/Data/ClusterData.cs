@@ -114,12 +114,8 @@ public sealed partial class ClusterData
     /// </summary>
     /// <param name="limit">The maximum number of jobs to return, from 1 to 10,000.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<JobStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default)
-    {
-        ThrowIfOutOfRange(limit);
-        return await GetLiveAsync(await Index.ListAsync(limit, cancellationToken).ConfigureAwait(false), cancellationToken)
-            .ConfigureAwait(false);
-    }
+    public async Task<IReadOnlyList<JobStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default) =>
+        (await FindAsync(new JobFilter(), limit, cancellationToken).ConfigureAwait(false)).Jobs;
 
     /// <summary>
     /// Finds the jobs in the cluster's history that match a filter, newest first. The cluster applies the filter to its entire history.
@@ -130,15 +126,10 @@ public sealed partial class ClusterData
     public async Task<JobList> FindAsync(JobFilter filter, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        ThrowIfOutOfRange(limit);
-        var found = await Index.FindAsync(filter, limit, cancellationToken).ConfigureAwait(false);
-        return found with { Jobs = await GetLiveAsync(found.Jobs, cancellationToken).ConfigureAwait(false) };
-    }
-
-    private static void ThrowIfOutOfRange(int limit)
-    {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, 10_000);
+        var found = await Index.FindAsync(filter, limit, cancellationToken).ConfigureAwait(false);
+        return found with { Jobs = await GetLiveAsync(found.Jobs, cancellationToken).ConfigureAwait(false) };
     }
 
     /// <summary>Fetches the current status of unfinished jobs, because the index does not track their progress.</summary>

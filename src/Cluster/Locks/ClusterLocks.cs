@@ -61,10 +61,7 @@ public sealed partial class ClusterLocks
         string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).ListAsync(prefix, limit)))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
-        return [.. parts.SelectMany(part => part).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)];
+        return (await FindAsync(new LockFilter { Prefix = prefix }, limit, cancellationToken).ConfigureAwait(false)).Locks;
     }
 
     /// <summary>
@@ -78,8 +75,7 @@ public sealed partial class ClusterLocks
     {
         ArgumentNullException.ThrowIfNull(filter);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).FindAsync(filter, limit)))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await AskAllAsync(shard => shard.FindAsync(filter, limit), cancellationToken).ConfigureAwait(false);
         return new LockList(
             [.. parts.SelectMany(part => part.Locks).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)],
             parts.Sum(part => part.Total));
@@ -91,17 +87,16 @@ public sealed partial class ClusterLocks
     /// </summary>
     public async Task<LockStatistics> StatisticsAsync(CancellationToken cancellationToken = default)
     {
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).CountAsync()))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await AskAllAsync(shard => shard.CountAsync(), cancellationToken).ConfigureAwait(false);
         return parts.Aggregate((a, b) => a + b);
     }
 
     /// <summary>Gets the status of a lock or semaphore, or null if it has no holders or waiters.</summary>
     public async Task<LockStatus?> DescribeAsync(string name, bool isSemaphore = false, CancellationToken cancellationToken = default)
     {
-        var found = await Shard(LockShards.Of(Checked(name))).ListAsync(name, int.MaxValue).WaitAsync(cancellationToken)
-            .ConfigureAwait(false);
-        return found.FirstOrDefault(status => status.Name == name && status.IsSemaphore == isSemaphore);
+        var filter = new LockFilter { Prefix = Checked(name), IsSemaphore = isSemaphore };
+        var found = await Shard(LockShards.Of(name)).FindAsync(filter, int.MaxValue).WaitAsync(cancellationToken).ConfigureAwait(false);
+        return found.Locks.FirstOrDefault(status => status.Name == name);
     }
 
     /// <summary>
@@ -111,8 +106,7 @@ public sealed partial class ClusterLocks
     public async Task<IReadOnlyList<LockWait>> WaitsAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).WaitsAsync(ofOwners: false)))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await AskAllAsync(shard => shard.WaitsAsync(ofOwners: false), cancellationToken).ConfigureAwait(false);
         return
         [
             .. parts.SelectMany(part => part.Locks)
@@ -146,8 +140,7 @@ public sealed partial class ClusterLocks
     /// <summary>Gets the audit trail of broken locks, oldest first.</summary>
     public async Task<IReadOnlyList<LockBreakRecord>> BreaksAsync(CancellationToken cancellationToken = default)
     {
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).BreaksAsync()))
-            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await AskAllAsync(shard => shard.BreaksAsync(), cancellationToken).ConfigureAwait(false);
         return [.. parts.SelectMany(part => part).OrderBy(record => record.At)];
     }
 
@@ -173,6 +166,9 @@ public sealed partial class ClusterLocks
     }
 
     internal LockSession Session => _session;
+
+    private Task<T[]> AskAllAsync<T>(Func<ILockShardGrain, Task<T>> ask, CancellationToken cancellationToken) =>
+        Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(Shard).Select(ask)).WaitAsync(cancellationToken);
 
     private ILockShardGrain Shard(int index) => _session.Grains.GetGrain<ILockShardGrain>(index);
 }

@@ -17,11 +17,8 @@ public sealed partial class ClusterTransactions
     /// <param name="limit">The maximum number of results, at least 1.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TransactionStatus>> ListAsync(
-        TransactionState? state = null, int limit = 100, CancellationToken cancellationToken = default)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
-        return await Inspector.ListAsync(state, limit).WaitAsync(cancellationToken).ConfigureAwait(false);
-    }
+        TransactionState? state = null, int limit = 100, CancellationToken cancellationToken = default) =>
+        (await FindAsync(new TransactionFilter { State = state }, limit, cancellationToken).ConfigureAwait(false)).Transactions;
 
     /// <summary>
     /// Finds the transaction attempts that match a filter, newest first. Each silo searches its newest 10,000 attempts. See

@@ -30,15 +30,6 @@ internal sealed partial class LockShard
         return holder is not null || _awaited == 0;
     }
 
-    /// <summary>
-    /// Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.
-    /// </summary>
-    public IEnumerable<LockStatus> Describe(string prefix, int limit, TimeSpan now) => Locks()
-        .Where(q => q.Key.Name.StartsWith(prefix, StringComparison.Ordinal))
-        .OrderBy(q => q.Key.Name, StringComparer.Ordinal)
-        .Take(limit)
-        .Select(q => Describe(q, now));
-
     /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     public LockList Find(LockFilter filter, int limit, TimeSpan now)
     {

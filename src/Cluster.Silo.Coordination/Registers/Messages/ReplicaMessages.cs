@@ -10,8 +10,6 @@ namespace Cluster.Silo.Registers.Messages;
 /// </summary>
 internal static class ReplicaMessages
 {
-    private const byte Version = 1;
-
     [ThreadStatic]
     private static ByteWriter? _writer;
 
@@ -78,7 +76,6 @@ internal static class ReplicaMessages
     {
         var writer = _writer ??= new ByteWriter();
         writer.Clear();
-        writer.Write(Version);
         writer.WriteCompact(count);
         return writer;
     }
@@ -86,8 +83,6 @@ internal static class ReplicaMessages
     private static ByteReader Begin(byte[] message, out int count)
     {
         var reader = new ByteReader(message);
-        if (reader.ReadByte() is var version and not Version)
-            throw new FormatException($"The message between replicas has layout {version}, which this version does not know.");
         count = reader.ReadCompactInt32();
         return count >= 0 && count <= message.Length
             ? reader

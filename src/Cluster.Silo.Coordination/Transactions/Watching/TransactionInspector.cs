@@ -16,9 +16,6 @@ internal sealed class TransactionInspector(
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
-    public async Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
-        [.. (await FindAsync(new TransactionFilter { State = state }, limit)).Transactions];
-
     public async Task<TransactionList> FindAsync(TransactionFilter filter, int limit)
     {
         // Merge before filtering, because each silo has a partial view. One may show an attempt as prepared while another knows that it

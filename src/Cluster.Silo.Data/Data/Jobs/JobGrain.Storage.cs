@@ -26,8 +26,8 @@ internal sealed partial class JobGrain
         if (found.Id is not null)
             return found.Id == Id ? found : null;
 
-        var listed = await GrainFactory.GetGrain<IJobIndexGrain>(0).ListAsync(int.MaxValue, cancellationToken);
-        return listed.Any(job => job.Id == Id) ? await AdoptAsync(found) : null;
+        var listed = await GrainFactory.GetGrain<IJobIndexGrain>(0).FindAsync(new JobFilter(), int.MaxValue, cancellationToken);
+        return listed.Jobs.Any(job => job.Id == Id) ? await AdoptAsync(found) : null;
     }
 
     private async Task<JobRecord> AdoptAsync(JobRecord found)

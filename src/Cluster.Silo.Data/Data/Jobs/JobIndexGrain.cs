@@ -52,9 +52,6 @@ internal sealed class JobIndexGrain(
         }
     }
 
-    public Task<IReadOnlyList<JobStatus>> ListAsync(int limit, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<JobStatus>>(_index.Jobs.Reverse().Take(limit).ToArray());
-
     public Task<JobList> FindAsync(JobFilter filter, int limit, CancellationToken cancellationToken)
     {
         var found = _index.Jobs.Reverse().Where(filter.Matches).ToArray();

@@ -10,11 +10,7 @@ internal interface IJobIndexGrain : IGrainWithIntegerKey
     [Alias("Record"), Idempotent]
     Task RecordAsync(JobStatus summary, CancellationToken cancellationToken);
 
-    /// <summary>The newest jobs first, without their stages, partitions and top entries.</summary>
-    [Alias("List"), Idempotent]
-    Task<IReadOnlyList<JobStatus>> ListAsync(int limit, CancellationToken cancellationToken);
-
-    /// <summary>Like <see cref="ListAsync"/>, but returns only the jobs that match a filter.</summary>
+    /// <summary>The jobs that match a filter, newest first, without their stages, partitions and top entries.</summary>
     [Alias("Find"), Idempotent]
     Task<JobList> FindAsync(JobFilter filter, int limit, CancellationToken cancellationToken);
 

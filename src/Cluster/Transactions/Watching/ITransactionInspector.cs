@@ -6,10 +6,6 @@ namespace Cluster.Transactions.Watching;
 [Alias("Cluster.Transactions.ITransactionInspector")]
 internal interface ITransactionInspector : IGrainWithIntegerKey
 {
-    /// <summary>Lists attempts, newest first.</summary>
-    [Idempotent, Alias("List"), ResponseTimeout("00:00:10")]
-    Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit);
-
     /// <summary>Lists the matching attempts, newest first.</summary>
     [Idempotent, Alias("Find"), ResponseTimeout("00:00:10")]
     Task<TransactionList> FindAsync(TransactionFilter filter, int limit);

@@ -73,7 +73,6 @@ public sealed class DurableReplicasTests
             Assert.Equal(
                 calls.Select(call => (call.Shard, call.Request.GetType())), again.Select(call => (call.Shard, call.Request.GetType())));
             Assert.Throws<FormatException>(() => ReplicaMessages.DecodeRequests(bytes[..^1]));
-            Assert.Throws<FormatException>(() => ReplicaMessages.DecodeRequests([0, .. bytes[1..]]));
         }, iter: 500);
     }
 

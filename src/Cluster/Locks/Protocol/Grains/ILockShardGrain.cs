@@ -18,12 +18,6 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     [Alias("Lease"), ResponseTimeout("00:00:03")]
     Task<LeaseAnswer> LeaseAsync(LeaseCall call);
 
-    /// <summary>
-    /// Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.
-    /// </summary>
-    [Alias("List"), ReadOnly, Idempotent]
-    Task<LockStatus[]> ListAsync(string prefix, int limit);
-
     /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     [Alias("Find"), ReadOnly, Idempotent]
     Task<LockList> FindAsync(LockFilter filter, int limit);
