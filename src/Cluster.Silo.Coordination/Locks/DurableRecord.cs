@@ -14,7 +14,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
     private readonly List<Change> _waiting = [];
     private readonly JsonRow _row = new(storage, stateName, grain);
     private string? _eTag;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
     private Task? _refreshing;
     private bool _isWriting;
     private bool _isUncertain = true;
@@ -24,7 +24,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
 
     /// <summary>Returns after <paramref name="timeout"/>, or sooner when the record has changed.</summary>
     public async Task ChangesWithinAsync(TimeSpan timeout) =>
-        await _changed.Task.WaitAsync(timeout)
+        await _changed.Next.WaitAsync(timeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Rereads the record, which another activation may have changed.</summary>
@@ -109,9 +109,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
     private void SetCurrent(T record)
     {
         Current = record;
-        var changed = _changed;
-        _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        changed.SetResult();
+        _changed.Raise();
     }
 
     private abstract class Change

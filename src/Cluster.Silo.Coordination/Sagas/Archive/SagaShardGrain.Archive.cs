@@ -13,15 +13,8 @@ internal sealed partial class SagaShardGrain
 
     public async Task<int> PurgeAsync(string[] sagaIds, SagaFilter filter, CancellationToken cancellationToken)
     {
-        await _archiveTurn.WaitAsync(cancellationToken);
-        try
-        {
-            return await Archive.PurgeAsync(sagaIds, filter, id => ChangeAsync(index => index.Purge(id)), cancellationToken);
-        }
-        finally
-        {
-            _archiveTurn.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(_archiveTurn, cancellationToken);
+        return await Archive.PurgeAsync(sagaIds, filter, id => ChangeAsync(index => index.Purge(id)), cancellationToken);
     }
 
     private void ArchiveLater(string sagaId)
@@ -54,7 +47,7 @@ internal sealed partial class SagaShardGrain
     /// <summary>Does not throw.</summary>
     private async Task ArchiveAsync()
     {
-        await _archiveTurn.WaitAsync();
+        using var turn = await SemaphoreTurn.TakeAsync(_archiveTurn);
         try
         {
             await Archive.RunAsync(_stopping.Token);
@@ -64,10 +57,6 @@ internal sealed partial class SagaShardGrain
             // The sagas stay whole in their registers, and the next check tries again.
             if (!_stopping.IsCancellationRequested)
                 logger.ArchiveFailed(e, Shard);
-        }
-        finally
-        {
-            _archiveTurn.Release();
         }
     }
 }

@@ -206,9 +206,7 @@ internal sealed partial class SagaGrain
     private void Changed()
     {
         _changes++;
-        var changed = _changed;
-        _changed = NewSignal();
-        changed.TrySetResult();
+        _changed.Raise();
         ReportStatus();
     }
 }

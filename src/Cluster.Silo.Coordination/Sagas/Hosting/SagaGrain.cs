@@ -32,7 +32,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     private SagaDriver? _driver;
     private string? _problem;
     private long _changes;
-    private TaskCompletionSource _changed = NewSignal();
+    private readonly ChangeSignal _changed = new();
     private TaskScheduler _scheduler = TaskScheduler.Default;
     private (SagaState State, bool NeedsAttention) _noted = AsListed;
 
@@ -120,7 +120,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
         {
-            await Task.WhenAny(_changed.Task, Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken));
+            await Task.WhenAny(_changed.Next, Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken));
             cancellationToken.ThrowIfCancellationRequested();
         }
 
@@ -185,8 +185,6 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         return SleepsUntil;
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
-
     /// <summary>Loads the record, and drives the saga if it has not settled.</summary>
     /// <exception cref="QuorumUnreachableException">The record cannot be read now.</exception>
     private async Task LoadAsync(CancellationToken cancellationToken)
@@ -194,33 +192,26 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         _wasCalled = true;
         if (IsCurrent)
             return;
-        await _loading.WaitAsync(cancellationToken);
-        try
-        {
-            if (IsCurrent)
-                return;
-            var found = await Register.ReadAsync(cancellationToken: cancellationToken);
-            if (_loaded is { IsSettled: true } settled && settled.Incarnation == found.Value?.Incarnation)
-                return;
+        using var turn = await SemaphoreTurn.TakeAsync(_loading, cancellationToken);
+        if (IsCurrent)
+            return;
+        var found = await Register.ReadAsync(cancellationToken: cancellationToken);
+        if (_loaded is { IsSettled: true } settled && settled.Incarnation == found.Value?.Incarnation)
+            return;
 
-            var whole = found.Value?.Migrated() is { } stored
-                ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored)
-                : null;
-            (_loaded, _version) = (whole, found.Exists ? found.Version : RegisterVersion.None);
-            (_isLoaded, _isListed, _listing) = (true, false, null);
-            if (_loaded is { IsSettled: false } record)
-            {
-                TakeOver(record);
-            }
-            else if (_loaded is not null)
-            {
-                (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
-                _ = ObserveAsync(SettleAsync(_loaded)); // The silo may have crashed between the last write and the index update.
-            }
-        }
-        finally
+        var whole = found.Value?.Migrated() is { } stored
+            ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored)
+            : null;
+        (_loaded, _version) = (whole, found.Exists ? found.Version : RegisterVersion.None);
+        (_isLoaded, _isListed, _listing) = (true, false, null);
+        if (_loaded is { IsSettled: false } record)
         {
-            _loading.Release();
+            TakeOver(record);
+        }
+        else if (_loaded is not null)
+        {
+            (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
+            _ = ObserveAsync(SettleAsync(_loaded)); // The silo may have crashed between the last write and the index update.
         }
     }
 

@@ -108,7 +108,7 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
     /// <summary>Writes all pending entries as one batch. Does not throw: a failure goes to the waiting callers.</summary>
     private async Task WriteWaitingAsync()
     {
-        await _writing.WaitAsync();
+        using var turn = await SemaphoreTurn.TakeAsync(_writing);
         var batch = _waiting;
         _waiting = [];
         try
@@ -121,10 +121,6 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
             // The cached pages may differ from the stored ones, so reload them before the next write.
             _index = null;
             batch.ForEach(item => item.Done.TrySetException(e));
-        }
-        finally
-        {
-            _writing.Release();
         }
     }
 

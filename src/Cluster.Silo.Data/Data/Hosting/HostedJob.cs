@@ -18,8 +18,8 @@ internal sealed class HostedJob : IDisposable
     private readonly Dictionary<TaskId, TaskOutput> _outputs = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lazy<JobCode> _code;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource _outputsChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
+    private readonly ChangeSignal _outputsChanged = new();
     private Task<UploadedBuild?>? _build;
     private long _version;
 
@@ -66,7 +66,7 @@ internal sealed class HostedJob : IDisposable
     public JobCode Code => _code.Value;
 
     /// <summary>Completes when the driver announces another output.</summary>
-    public Task OutputsChanged => _outputsChanged.Task;
+    public Task OutputsChanged => _outputsChanged.Next;
 
     public void Touch() => LastCall = Services.Time.GetTimestamp();
 
@@ -76,8 +76,7 @@ internal sealed class HostedJob : IDisposable
 
     public long NextVersion()
     {
-        _changed.TrySetResult();
-        _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _changed.Raise();
         return ++_version;
     }
 
@@ -87,10 +86,7 @@ internal sealed class HostedJob : IDisposable
             _outputs[output.Attempt.Task] = output;
 
         if (orders.Outputs.Count > 0)
-        {
-            _outputsChanged.TrySetResult();
-            _outputsChanged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
+            _outputsChanged.Raise();
 
         foreach (var attempt in orders.Stop)
         {
@@ -117,7 +113,7 @@ internal sealed class HostedJob : IDisposable
     public async Task<HostReport> ReportAsync(long seen, TimeSpan wait)
     {
         if (_version <= seen && wait > TimeSpan.Zero)
-            await Task.WhenAny(_changed.Task, Task.Delay(wait, Services.Time, Stopping));
+            await Task.WhenAny(_changed.Next, Task.Delay(wait, Services.Time, Stopping));
 
         var reports = _tasks.Values
             .Where(task => task.Version > seen || task.State == TaskState.Running)

@@ -165,14 +165,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         if (!_taken.Add(source))
             return;
 
-        await _folding.WaitAsync(Stopping);
-        try
-        {
-            await Workers.RunAsync(() => segment.ForEachBlock(block => _merge.Add(block)), Stopping);
-        }
-        finally
-        {
-            _folding.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(_folding, Stopping);
+        await Workers.RunAsync(() => segment.ForEachBlock(block => _merge.Add(block)), Stopping);
     }
 }

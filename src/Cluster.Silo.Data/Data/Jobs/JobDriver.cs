@@ -19,7 +19,7 @@ internal sealed class JobDriver
     private readonly Dictionary<string, HostPoller> _pollers = [];
     private readonly List<Task> _ended = [];
     private Queue<KeyValuePair<string, string>> _spare = [];
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
     private bool _isFenced;
     private bool _needsAllSilos;
     private ExceptionDispatchInfo? _failure;
@@ -75,7 +75,7 @@ internal sealed class JobDriver
             while (true)
             {
                 SendOrders();
-                var changed = _changed.Task;
+                var changed = _changed.Next;
                 _failure?.Throw();
                 if (_isFenced)
                     throw new DriverFencedException($"Job {Plan.JobId} has a later driver than epoch {Epoch}.");
@@ -138,7 +138,7 @@ internal sealed class JobDriver
     internal void Opened(HostPoller poller, HostReport report)
     {
         _tracker.AddHost(poller.Key, poller.Name, report.Workers, report.Tasks);
-        Changed();
+        _changed.Raise();
     }
 
     internal void Reported(HostPoller poller, HostReport report)
@@ -151,33 +151,33 @@ internal sealed class JobDriver
         }
 
         _tracker.Apply(poller.Key, report.Tasks);
-        Changed();
+        _changed.Raise();
     }
 
     internal void Forgotten(HostPoller poller)
     {
         _tracker.RemoveHost(poller.Key);
-        Changed();
+        _changed.Raise();
     }
 
     internal void Fenced()
     {
         _isFenced = true;
-        Changed();
+        _changed.Raise();
     }
 
     /// <summary>Stops the driver with an unexpected exception.</summary>
     internal void Fail(Exception failure)
     {
         _failure ??= ExceptionDispatchInfo.Capture(failure);
-        Changed();
+        _changed.Raise();
     }
 
     private async Task GatherAsync(CancellationToken cancellationToken)
     {
         var timeout = Task.Delay(GatherTimeout, Time, cancellationToken);
         while (!timeout.IsCompleted && AwaitsSilos() && MayContinue())
-            await Task.WhenAny(_changed.Task, timeout);
+            await Task.WhenAny(_changed.Next, timeout);
 
         cancellationToken.ThrowIfCancellationRequested();
 
@@ -206,7 +206,7 @@ internal sealed class JobDriver
                 _spare = new(active.Where(silo => !_pollers.ContainsKey(silo.Key))
                     .OrderBy(silo => (silo.Key != home, StableHash.ComputeHash(Plan.JobId + silo.Key))));
                 OpenSpareSilos(stopping);
-                Changed();
+                _changed.Raise();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -232,11 +232,5 @@ internal sealed class JobDriver
             if (_pollers.TryGetValue(host.Key, out var poller) && host.TakeOrders() is { } orders)
                 poller.Send(orders);
         }
-    }
-
-    private void Changed()
-    {
-        _changed.TrySetResult();
-        _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -54,35 +54,28 @@ internal sealed partial class JobGrain
     /// <exception cref="InconsistentStateException">Another activation has written.</exception>
     private async Task SaveAsync(JobRecord job)
     {
-        await _saving.WaitAsync();
-        try
-        {
-            var attempts = 0;
-            await new Retry(time, e => e is not InconsistentStateException) { OnRetry = e => logger.SaveFailed(e, Id) }.RunAsync(
-                async () =>
+        using var turn = await SemaphoreTurn.TakeAsync(_saving);
+        var attempts = 0;
+        await new Retry(time, e => e is not InconsistentStateException) { OnRetry = e => logger.SaveFailed(e, Id) }.RunAsync(
+            async () =>
+            {
+                job.WriteTo(storage.State);
+                var wanted = storage.State.Json;
+                attempts++;
+                try
                 {
-                    job.WriteTo(storage.State);
-                    var wanted = storage.State.Json;
-                    attempts++;
-                    try
-                    {
-                        await storage.WriteStateAsync();
-                    }
-                    catch (InconsistentStateException) when (attempts > 1)
-                    {
-                        await storage.ReadStateAsync();
-                        if (storage.State.Json != wanted)
-                            throw;
-                    }
-                },
-                _stopping.Token);
+                    await storage.WriteStateAsync();
+                }
+                catch (InconsistentStateException) when (attempts > 1)
+                {
+                    await storage.ReadStateAsync();
+                    if (storage.State.Json != wanted)
+                        throw;
+                }
+            },
+            _stopping.Token);
 
-            _job = job;
-        }
-        finally
-        {
-            _saving.Release();
-        }
+        _job = job;
     }
 
     private Task RecordAsync(CancellationToken cancellationToken)

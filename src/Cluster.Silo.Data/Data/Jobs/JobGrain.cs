@@ -92,48 +92,41 @@ internal sealed partial class JobGrain(
         var spec = JobSpecs.Of(options);
         CheckAccess(spec.Output);
         await tables.CheckCallerAsync(spec, cancellationToken);
-        await _submitting.WaitAsync(cancellationToken);
-        try
+        using var turn = await SemaphoreTurn.TakeAsync(_submitting, cancellationToken);
+        if (_job is null)
         {
-            if (_job is null)
+            await builds.UseAsync(spec.Assembly);
+            await ForgetProgressAsync(cancellationToken);
+            await SaveAsync(new JobRecord
             {
-                await builds.UseAsync(spec.Assembly);
-                await ForgetProgressAsync(cancellationToken);
-                await SaveAsync(new JobRecord
-                {
-                    Id = Id,
-                    Spec = spec,
-                    State = JobState.Planning,
-                    Epoch = 1,
-                    SubmittedAt = time.GetUtcNow(),
-                    TraceParent = Activity.Current?.Id,
-                });
-                try
-                {
-                    await RecordAsync(cancellationToken);
-                }
-                finally
-                {
-                    // The job is stored, and a retry only updates the index.
-                    _running = RunAsync(claim: false);
-                }
-
-                return;
+                Id = Id,
+                Spec = spec,
+                State = JobState.Planning,
+                Epoch = 1,
+                SubmittedAt = time.GetUtcNow(),
+                TraceParent = Activity.Current?.Id,
+            });
+            try
+            {
+                await RecordAsync(cancellationToken);
+            }
+            finally
+            {
+                // The job is stored, and a retry only updates the index.
+                _running = RunAsync(claim: false);
             }
 
-            if (!_job.Spec.SameAs(spec))
-            {
-                throw new ArgumentException(
-                    $"The job {Id} exists and has other options. Choose another ID, or get the existing job.", nameof(options));
-            }
+            return;
+        }
 
-            // This is a retry. The first call may have failed after writing the record but before updating the index.
-            await RecordAsync(cancellationToken);
-        }
-        finally
+        if (!_job.Spec.SameAs(spec))
         {
-            _submitting.Release();
+            throw new ArgumentException(
+                $"The job {Id} exists and has other options. Choose another ID, or get the existing job.", nameof(options));
         }
+
+        // This is a retry. The first call may have failed after writing the record but before updating the index.
+        await RecordAsync(cancellationToken);
     }
 
     public async Task<JobStatus?> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken)

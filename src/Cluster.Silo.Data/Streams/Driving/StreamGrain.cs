@@ -227,15 +227,8 @@ internal sealed class StreamGrain(
 
     private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
     {
-        await _changing.WaitAsync(cancellationToken);
-        try
-        {
-            await change();
-        }
-        finally
-        {
-            _changing.Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(_changing, cancellationToken);
+        await change();
     }
 
     private Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs) =>

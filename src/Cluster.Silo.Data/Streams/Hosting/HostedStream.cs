@@ -21,7 +21,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<string, Task> _senders = [];
     private readonly Task _reading;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
 
     /// <exception cref="Exception">The pipeline cannot be created on this silo.</exception>
     public HostedStream(StreamPlan plan, StreamCode code, StreamServices services)
@@ -33,7 +33,7 @@ internal sealed class HostedStream : IAsyncDisposable
             code, services.Connections(plan), services.Documents(plan.Name, _stopping.Token),
             () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard)
         {
-            Woken = Changed,
+            Woken = _changed.Raise,
         };
 
         // Read off the host's scheduler, which must stay free for calls from other silos.
@@ -61,7 +61,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 }
             }
 
-            Changed();
+            _changed.Raise();
             return new ShareAnswer(isOpen);
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
@@ -74,7 +74,7 @@ internal sealed class HostedStream : IAsyncDisposable
     public Task<EpochReport?> EndAsync(EpochEnd end) => Task.Run(async () =>
     {
         var report = _member.EndAsync(end);
-        Changed();
+        _changed.Raise();
         return await report;
     });
 
@@ -83,7 +83,7 @@ internal sealed class HostedStream : IAsyncDisposable
     public Dictionary<int, long> Receive(IReadOnlyList<StreamMessage> messages)
     {
         var next = _member.Receive(messages);
-        Changed();
+        _changed.Raise();
         return next;
     }
 
@@ -122,7 +122,7 @@ internal sealed class HostedStream : IAsyncDisposable
         var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)
         {
-            var changed = _changed.Task;
+            var changed = _changed.Next;
             if (!_member.HasRoom)
             {
                 await Task.WhenAny(changed, Task.Delay(MaxDelay, _services.Time, _stopping.Token));
@@ -156,7 +156,7 @@ internal sealed class HostedStream : IAsyncDisposable
             if (max < ReadLimit || !_member.HasRoom)
             {
                 _member.Flush();
-                Changed();
+                _changed.Raise();
             }
 
             if (max > 0)
@@ -179,7 +179,7 @@ internal sealed class HostedStream : IAsyncDisposable
         var host = _services.Hosts.At(silo);
         while (!_stopping.IsCancellationRequested)
         {
-            var changed = _changed.Task;
+            var changed = _changed.Next;
             var share = _member.Share;
             var to = Array.IndexOf(share?.Silos ?? [], silo);
             if (share is not null && to < 0)
@@ -199,7 +199,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 _member.Acknowledge(share.Run, to, next);
                 if (next.Count > 0 && messages.Any(message => next.GetValueOrDefault(message.Edge) > message.Number))
                 {
-                    Changed();
+                    _changed.Raise();
                     continue;
                 }
             }
@@ -212,7 +212,4 @@ internal sealed class HostedStream : IAsyncDisposable
             await Task.Delay(MinDelay, _services.Time, _stopping.Token);
         }
     }
-
-    private void Changed() =>
-        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 }

@@ -63,15 +63,8 @@ internal sealed class KeyedTables(
     /// <inheritdoc cref="ChangeStatements.PublishAsync"/>
     public async Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken)
     {
-        await TurnOf(name).WaitAsync(cancellationToken);
-        try
-        {
-            await Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
-        }
-        finally
-        {
-            TurnOf(name).Release();
-        }
+        using var turn = await SemaphoreTurn.TakeAsync(TurnOf(name), cancellationToken);
+        await Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
     }
 
     /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>. Call it at most once in a run.</summary>

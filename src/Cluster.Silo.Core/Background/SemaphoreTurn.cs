@@ -1,0 +1,13 @@
+namespace Cluster.Silo;
+
+/// <summary>Holds a semaphore until it is disposed.</summary>
+internal readonly struct SemaphoreTurn(SemaphoreSlim semaphore) : IDisposable
+{
+    public static async ValueTask<SemaphoreTurn> TakeAsync(SemaphoreSlim semaphore, CancellationToken cancellationToken = default)
+    {
+        await semaphore.WaitAsync(cancellationToken);
+        return new SemaphoreTurn(semaphore);
+    }
+
+    public void Dispose() => semaphore.Release();
+}
