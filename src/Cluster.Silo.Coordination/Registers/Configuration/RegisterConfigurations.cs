@@ -139,7 +139,7 @@ internal sealed class RegisterConfigurations(
         }
         catch (IOException full) when (LogFullException.Describes(full) && replicas.Map.Latest is { } kept && kept.Identity == map.Identity)
         {
-            logger.MapNotKept(full);
+            logger.Throttled().MapNotKept(full);
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed class RegisterConfigurations(
         }
         catch (Exception failure)
         {
-            logger.MapUnreadable(failure);
+            logger.Throttled().MapUnreadable(failure);
         }
 
         await Task.Delay(MinReadInterval, time);

@@ -117,7 +117,7 @@ internal sealed partial class RegisterMaster(
         }
         catch (Exception failure)
         {
-            logger.MasterFailed(failure);
+            logger.Throttled().MasterFailed(failure);
             clock.Alert();
             return false;
         }

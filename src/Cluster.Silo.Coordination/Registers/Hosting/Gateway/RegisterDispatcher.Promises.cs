@@ -114,7 +114,7 @@ internal sealed partial class RegisterDispatcher
         catch (Exception failure)
         {
             // The operation has changed nothing yet. Report that to the caller, and log the cause.
-            logger.ReplicaFailed(failure, op.Op.Shard);
+            logger.Throttled().ReplicaFailed(failure, op.Op.Shard);
             op.End(RegisterReply.NoQuorum);
         }
     }

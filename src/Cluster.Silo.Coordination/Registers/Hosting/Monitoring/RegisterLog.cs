@@ -4,14 +4,16 @@ namespace Cluster.Silo.Registers.Hosting;
 
 internal static partial class RegisterLog
 {
+    public static ThrottledLogger Throttled(this ILogger logger) => new(logger);
+
     [LoggerMessage(1, LogLevel.Warning, "No snapshot of the registers could be saved; the log grows until one can.")]
-    private static partial void LogSnapshotFailed(ILogger logger, Exception exception);
+    public static partial void SnapshotFailed(this ThrottledLogger logger, Exception exception);
 
     [LoggerMessage(2, LogLevel.Debug, "{Calls} requests to the replicas of {Silo} got no answer.")]
     public static partial void CallsLost(this ILogger logger, Exception exception, int calls, string silo);
 
     [LoggerMessage(3, LogLevel.Error, "The replica of register shard {Shard} cannot answer.")]
-    private static partial void LogReplicaFailed(ILogger logger, Exception exception, int shard);
+    public static partial void ReplicaFailed(this ThrottledLogger logger, Exception exception, int shard);
 
     [LoggerMessage(4, LogLevel.Information, "{Count} register shards get new members: {Members}.")]
     public static partial void Reconfiguring(this ILogger logger, int count, string members);
@@ -20,13 +22,13 @@ internal static partial class RegisterLog
     public static partial void Activated(this ILogger logger, int count);
 
     [LoggerMessage(6, LogLevel.Warning, "Register configurations could not be maintained; trying again.")]
-    private static partial void LogMasterFailed(ILogger logger, Exception exception);
+    public static partial void MasterFailed(this ThrottledLogger logger, Exception exception);
 
     [LoggerMessage(EventId = 7, Message = "Registers are not served. {Reason}")]
     public static partial void NotServed(this ILogger logger, LogLevel level, string reason);
 
     [LoggerMessage(8, LogLevel.Warning, "The record of register configurations cannot be read; trying again.")]
-    private static partial void LogMapUnreadable(ILogger logger, Exception exception);
+    public static partial void MapUnreadable(this ThrottledLogger logger, Exception exception);
 
     [LoggerMessage(9, LogLevel.Warning,
         "{Silo} is stopping before {Shards} register shards were handed off; they may lack a majority until it is back. "
@@ -37,7 +39,7 @@ internal static partial class RegisterLog
     public static partial void FetchFailed(this ILogger logger, Exception exception, int shard, string silo);
 
     [LoggerMessage(11, LogLevel.Warning, "The replica of register shard {Shard} could not catch up; retrying when the master asks again.")]
-    private static partial void LogJoinFailed(ILogger logger, Exception exception, int shard);
+    public static partial void JoinFailed(this ThrottledLogger logger, Exception exception, int shard);
 
     [LoggerMessage(12, LogLevel.Debug, "{Silo} could not be notified of register configurations.")]
     public static partial void NotTold(this ILogger logger, Exception exception, string silo);
@@ -62,10 +64,10 @@ internal static partial class RegisterLog
     public static partial void MapDisputed(this ILogger logger, string silos);
 
     [LoggerMessage(30, LogLevel.Warning, "The log's position cannot be compared with grain storage or saved there; trying again.")]
-    private static partial void LogMarkNotKept(ILogger logger, Exception exception);
+    public static partial void MarkNotKept(this ThrottledLogger logger, Exception exception);
 
     [LoggerMessage(31, LogLevel.Error, "The disk has no room for the map of registers; trying again.")]
-    private static partial void LogMapNotKept(ILogger logger, Exception exception);
+    public static partial void MapNotKept(this ThrottledLogger logger, Exception exception);
 
     [LoggerMessage(33, LogLevel.Debug, "The writes that the replica of register shard {Shard} missed could not be fetched; trying again.")]
     public static partial void MissedNotFetched(this ILogger logger, Exception exception, int shard);

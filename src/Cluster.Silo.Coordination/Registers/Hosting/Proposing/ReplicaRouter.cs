@@ -88,12 +88,13 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
         try
         {
             var responses = await storage.Replicas.HandleAsync(
-                calls.ConvertAll(call => call.ToReplica), (shard, failure) => logger.ReplicaFailed(failure, shard)).ConfigureAwait(false);
+                calls.ConvertAll(call => call.ToReplica), (shard, failure) => logger.Throttled().ReplicaFailed(failure, shard))
+                .ConfigureAwait(false);
             Deliver(hosts.Local, calls, responses);
         }
         catch (Exception failure)
         {
-            logger.ReplicaFailed(failure, calls[0].Register.Shard);
+            logger.Throttled().ReplicaFailed(failure, calls[0].Register.Shard);
         }
     }
 }

@@ -74,7 +74,7 @@ internal sealed class LogMarkKeeper(
         }
         catch (Exception failure)
         {
-            logger.MarkNotKept(failure);
+            logger.Throttled().MarkNotKept(failure);
             return false;
         }
     }

@@ -111,7 +111,7 @@ internal sealed class MissedWrites(
         if (stores.Count == 0)
             return isOpen;
         _quiet = 0;
-        await storage.Replicas.HandleAsync(stores, (_, failure) => logger.ReplicaFailed(failure, shard));
+        await storage.Replicas.HandleAsync(stores, (_, failure) => logger.Throttled().ReplicaFailed(failure, shard));
         return true;
     }
 }

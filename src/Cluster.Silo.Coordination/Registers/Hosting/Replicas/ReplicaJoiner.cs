@@ -73,7 +73,7 @@ internal sealed class ReplicaJoiner(
         }
         catch (Exception failure)
         {
-            logger.JoinFailed(failure, target.Shard);
+            logger.Throttled().JoinFailed(failure, target.Shard);
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed class ReplicaServices(
     {
         var requests = ReplicaMessages.DecodeRequests(message);
         return ReplicaMessages.Encode(
-            requests, await storage.Replicas.HandleAsync(requests, (shard, failure) => logger.ReplicaFailed(failure, shard)));
+            requests, await storage.Replicas.HandleAsync(requests, (shard, failure) => logger.Throttled().ReplicaFailed(failure, shard)));
     }
 
     /// <summary>

@@ -105,7 +105,7 @@ internal sealed partial class ReplicaStorage(
                 catch (IOException failure)
                 {
                     // Either the log is unchanged, or it reports its own failure.
-                    logger.SnapshotFailed(failure);
+                    logger.Throttled().SnapshotFailed(failure);
                 }
             }
         }

@@ -156,7 +156,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>Wakes the loop because a shard has changes for the next batch.</summary>
     public void RequestFlush() => _pause.Signal();
 
-    public void Failed(Exception failure, int shard) => _logger.ReplicaFailed(failure, shard);
+    public void Failed(Exception failure, int shard) => _logger.Throttled().ReplicaFailed(failure, shard);
 
     /// <summary>Loads the log's contents, after the log opens and before any request can arrive.</summary>
     private void Restore()

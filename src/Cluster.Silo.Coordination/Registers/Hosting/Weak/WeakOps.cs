@@ -56,7 +56,7 @@ internal sealed class WeakOps(
         }
         catch (Exception failure)
         {
-            logger.ReplicaFailed(failure, op.Shard);
+            logger.Throttled().ReplicaFailed(failure, op.Shard);
             return op.IsRead ? RegisterReply.NoQuorum : RegisterReply.Unknown;
         }
     }
@@ -69,7 +69,7 @@ internal sealed class WeakOps(
         }
         catch (Exception failure)
         {
-            logger.ReplicaFailed(failure, op.Shard);
+            logger.Throttled().ReplicaFailed(failure, op.Shard);
             return op.IsRead ? RegisterReply.NoQuorum : RegisterReply.Unknown;
         }
     }
