@@ -28,9 +28,6 @@ internal sealed class PostgresBranch(
 
     public NpgsqlTransaction Transaction => _state == State.Active ? transaction : throw Closed();
 
-    /// <summary>Whether the branch has committed or rolled back.</summary>
-    public bool IsOver => _state == State.Over;
-
     /// <summary>Opens a connection and begins a transaction on it.</summary>
     public static async Task<PostgresBranch> BeginAsync(
         Func<NpgsqlConnection> connect, PreparedName name, PostgresIsolation isolation, TimeProvider time,

@@ -43,9 +43,6 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     /// <summary>Whether it is the version of a strong write, or none.</summary>
     internal bool IsStrong => (Physical, Logical, Actor) == default;
 
-    /// <summary>The strong version that a weaker write is based on. A strong version returns itself.</summary>
-    internal RegisterVersion Over => new(Time, Writer, Step);
-
     /// <summary>
     /// Returns the number of strong writes after an earlier strong version of the same register, up to and including this one. The next
     /// version returns 1. A transaction's write counts at least twice: once for its prepare and once for its commit.

@@ -71,10 +71,11 @@ public sealed class PairBlockTests
                 Assert.Equal(
                     Sorted(sequences.SelectMany(pairs => pairs), ordering).Select(pair => (Convert.ToHexString(pair.Key), pair.Value)),
                     Sorted(merged, ordering).Select(pair => (Convert.ToHexString(pair.Key), pair.Value)));
-                Assert.All(
-                    merged.Zip(merged.Skip(1)),
-                    pair => Assert.True(
-                        PairOrder.Compare(ordering, pair.First.Key, pair.First.Value, pair.Second.Key, pair.Second.Value) <= 0));
+                Assert.All(merged.Zip(merged.Skip(1)), pair =>
+                {
+                    var byValue = ordering == PairOrdering.ByValue ? pair.Second.Value.CompareTo(pair.First.Value) : 0;
+                    Assert.True(byValue < 0 || (byValue == 0 && pair.First.Key.AsSpan().SequenceCompareTo(pair.Second.Key) <= 0));
+                });
             },
             iter: 200);
 

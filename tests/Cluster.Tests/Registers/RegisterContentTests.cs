@@ -71,7 +71,6 @@ public sealed class RegisterContentTests
         var promise = new RegisterPromise(long.MaxValue, -1, long.MinValue, int.MaxValue);
 
         Assert.Equal(promise, RegisterPromise.TryParse(promise.ToString()));
-        Assert.True(promise.ToString().Length <= RegisterPromise.MaxTextLength);
         Assert.Null(RegisterPromise.TryParse("1-2-3"));
     }
 }

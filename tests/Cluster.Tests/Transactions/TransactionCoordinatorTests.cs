@@ -88,14 +88,14 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
-    public void DecideBy_Register_SetsTheDecisionAfterTheVotes()
+    public void Commit_ByRegister_SetsTheDecisionAfterTheVotes()
     {
-        _coordinator.DecideBy(DecisionRule.ByRegister);
-        _coordinator.Join("a", Session, 1, writes: true);
-        _coordinator.Commit();
-        _coordinator.Receive(new VoteReply(Id, "a", Session, Vote.Yes));
+        var coordinator = new TransactionCoordinator(Id, DecisionRule.ByRegister, new CoordinatorSettings(), TimeSpan.Zero);
+        coordinator.Join("a", Session, 1, writes: true);
+        coordinator.Commit();
+        coordinator.Receive(new VoteReply(Id, "a", Session, Vote.Yes));
 
-        Assert.Equal(Decision.Committed, Assert.Single(_coordinator.TakeEffects().OfType<SetDecisionEffect>()).Decision);
+        Assert.Equal(Decision.Committed, Assert.Single(coordinator.TakeEffects().OfType<SetDecisionEffect>()).Decision);
     }
 
     [Fact]

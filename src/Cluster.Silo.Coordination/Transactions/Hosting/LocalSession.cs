@@ -7,8 +7,6 @@ internal sealed class LocalSession(TransactionId transaction)
 {
     private readonly Dictionary<int, TaskCompletionSource<ParticipantReply>> _waiting = [];
 
-    public TransactionId Transaction => transaction;
-
     /// <summary>The number of the last operation.</summary>
     public int Operations { get; set; }
 

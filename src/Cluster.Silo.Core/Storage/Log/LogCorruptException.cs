@@ -9,7 +9,5 @@ internal sealed class LogCorruptException(string file, long offset, string detai
         $"{file} is damaged at offset {offset}: {detail}. The log does not open, because records that were acknowledged would be lost. " +
             "Restore the file, or remove the whole folder so that the silo comes back empty and catches up from the others.")
 {
-    public string File { get; } = file;
-
     public long Offset { get; } = offset;
 }

@@ -77,19 +77,6 @@ internal sealed partial class WriteAheadLog
         return AppendWhenAdmittedAsync(waiting, cancellationToken);
     }
 
-    /// <summary>Appends a record if there is room for it now; for callers that would rather refuse work than queue it.</summary>
-    /// <inheritdoc cref="AppendAsync(byte, ReadOnlyMemory{byte}, CancellationToken)" path="/exception"/>
-    public bool TryAppend(byte stream, ReadOnlySpan<byte> payload, out Task<long> durable)
-    {
-        lock (_gate)
-        {
-            ThrowIfClosed();
-            ThrowIfTooLarge(payload);
-            durable = _filling.Durable.Task;
-            return _waiting.Count == 0 && TryAdmit(stream, payload, canWait: false, out durable);
-        }
-    }
-
     private static async Task<long> AppendWhenAdmittedAsync(WaitingAppend waiting, CancellationToken cancellationToken)
     {
         await using (cancellationToken.Register(() => waiting.Admitted.TrySetCanceled(cancellationToken)))

@@ -131,13 +131,6 @@ internal static class PairOrder
         return slots;
     }
 
-    /// <summary>Which of two pairs comes first: less than 0 for the left one.</summary>
-    public static int Compare(PairOrdering ordering, ReadOnlySpan<byte> leftKey, long left, ReadOnlySpan<byte> rightKey, long right)
-    {
-        var order = ordering == PairOrdering.ByValue ? right.CompareTo(left) : 0;
-        return order != 0 ? order : leftKey.SequenceCompareTo(rightKey);
-    }
-
     private static int CompareKeys(KeyTable table, int left, int right)
     {
         table.At(left, out var one);

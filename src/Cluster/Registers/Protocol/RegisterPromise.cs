@@ -14,9 +14,6 @@ namespace Cluster.Registers.Protocol;
 internal sealed record RegisterPromise(
     [property: Id(0)] long StartedAt, [property: Id(1)] long Coordinator, [property: Id(2)] long Number, [property: Id(3)] int Attempt)
 {
-    /// <summary>The maximum length of the string form.</summary>
-    public const int MaxTextLength = 3 * 16 + 10 + 3;
-
     /// <summary>The register that records whether the transaction commits.</summary>
     public string DecisionRegister => DecisionRegisters.NameOf(this);
 

@@ -119,13 +119,6 @@ internal sealed partial class TransactionCoordinator
             EndAborted(AbortCause.Overtaken);
     }
 
-    /// <summary>Changes the decision rule. Has no effect once the commit has started.</summary>
-    public void DecideBy(DecisionRule rule)
-    {
-        if (_phase == Phase.Active)
-            _rule = rule;
-    }
-
     /// <summary>Aborts the transaction. Has no effect once the commit has started.</summary>
     public void Abort(AbortCause cause = AbortCause.Requested)
     {

@@ -22,8 +22,6 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
 
     public OutcomeCounts Counts { get; } = new();
 
-    public DateTimeOffset Now => time.GetUtcNow();
-
     /// <summary>Records an event at a local participant.</summary>
     public void Record(
         TransactionId transaction, string participant, TransactionEventKind kind, string? item = null,

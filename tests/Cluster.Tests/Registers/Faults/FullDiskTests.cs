@@ -43,9 +43,9 @@ public sealed class FullDiskTests
     {
         var log = WriteAheadLog.Open(_disk.Mount(), Options, (_, _) => { }, _logged, flushes: false);
         _disk.Capacity = _disk.Names.Values.Sum(file => file.Length) + 100;
-        log.TryAppend(1, new byte[200], out var large);
+        var large = log.AppendAsync(1, new byte[200], TestContext.Current.CancellationToken);
         log.FlushPending();
-        log.TryAppend(1, [1], out var small);
+        var small = log.AppendAsync(1, (byte[])[1], TestContext.Current.CancellationToken);
         await log.DisposeAsync();
 
         await Assert.ThrowsAsync<LogFailedException>(() => large);

@@ -79,24 +79,24 @@ public sealed class ConvergentTests
     [Fact]
     public void Set_AdditionBesideARemovalThatHadNotSeenIt_Wins()
     {
-        var a = ObservedRemoveSet<string>.Empty.Add(1, "x");
+        var a = ObservedRemoveMap<string, bool>.Empty.Put(1, "x", true);
         var b = a.Merge(a.Remove("x"));
-        var readded = a.Merge(a.Add(1, "x"));
+        var readded = a.Merge(a.Put(1, "x", true));
 
         Assert.False(b.Contains("x"));
         Assert.True(b.Merge(readded).Contains("x"));
-        Assert.Equal(["x"], readded.Merge(b).Elements);
+        Assert.Equal(["x"], readded.Merge(b).Keys);
     }
 
     [Fact]
     public void MultiValueRegister_ConcurrentWrites_StayBothUntilOneThatSawThem()
     {
-        var (a, b) = (MultiValueRegister<string>.Empty.Write(1, "a"), MultiValueRegister<string>.Empty.Write(2, "b"));
-        var both = a.Merge(b);
+        var empty = ObservedRemoveMap<string, string>.Empty;
+        var both = empty.Put(1, "", "a").Merge(empty.Put(2, "", "b"));
 
-        Assert.Equal(["a", "b"], both.Values);
-        Assert.Equal(["c"], both.Merge(both.Write(1, "c")).Values);
-        Assert.Empty(both.Merge(both.Clear()).Values);
+        Assert.Equal(["a", "b"], both.Values(""));
+        Assert.Equal(["c"], both.Merge(both.Put(1, "", "c")).Values(""));
+        Assert.Empty(both.Merge(both.Remove("")).Values(""));
     }
 
     [Fact]

@@ -103,8 +103,7 @@ internal sealed class LogScenario(SimulatedDisk disk, Random random)
     {
         var number = _next++;
         var size = random.Next(4) == 0 ? random.Next(1000) : random.Next(40);
-        if (!log.TryAppend((byte)number, Payload(number, size), out var durable))
-            throw new LogModelException("There was room, yet the append was refused.");
+        var durable = log.AppendAsync((byte)number, Payload(number, size), CancellationToken.None);
         _appended.Add(number);
         pending.Add((_appended.Count, durable));
     }

@@ -46,7 +46,7 @@ public sealed class LogStartTests
 
     private static WriteAheadLog Append(WriteAheadLog log)
     {
-        log.TryAppend(1, [1, 2, 3], out _);
+        _ = log.AppendAsync(1, (byte[])[1, 2, 3], TestContext.Current.CancellationToken);
         log.FlushPending();
         return log;
     }

@@ -41,8 +41,8 @@ public sealed class WriteAheadLogTests
         var log = Open(disk, [], prepared ? Prepared : Options);
         for (var batch = 0; batch < 4; batch++)
         {
-            log.TryAppend(1, Text($"batch {batch}, first"), out _);
-            log.TryAppend(1, Text($"batch {batch}, second"), out _);
+            _ = log.AppendAsync(1, Text($"batch {batch}, first"), TestContext.Current.CancellationToken);
+            _ = log.AppendAsync(1, Text($"batch {batch}, second"), TestContext.Current.CancellationToken);
             log.FlushPending();
         }
 
@@ -78,7 +78,7 @@ public sealed class WriteAheadLogTests
         var log = Open(disk, []);
         for (var record = 0; record < 12; record++)
         {
-            log.TryAppend(1, new byte[2000], out _);
+            _ = log.AppendAsync(1, new byte[2000], TestContext.Current.CancellationToken);
             log.FlushPending();
         }
 
@@ -94,15 +94,15 @@ public sealed class WriteAheadLogTests
     {
         var disk = new SimulatedDisk();
         var log = Open(disk, []);
-        log.TryAppend(1, Text("before"), out var before);
+        var before = log.AppendAsync(1, Text("before"), TestContext.Current.CancellationToken);
         log.FlushPending();
         disk.Capacity = disk.Names.Values.Sum(file => file.Length) + 50;
 
-        log.TryAppend(1, new byte[100], out var refused);
+        var refused = log.AppendAsync(1, new byte[100], TestContext.Current.CancellationToken);
         log.FlushPending();
         await Assert.ThrowsAsync<LogFullException>(() => refused);
         disk.Capacity = long.MaxValue;
-        log.TryAppend(1, Text("after"), out var after);
+        var after = log.AppendAsync(1, Text("after"), TestContext.Current.CancellationToken);
         log.FlushPending();
 
         Assert.True(before.IsCompletedSuccessfully && after.IsCompletedSuccessfully);
@@ -116,7 +116,7 @@ public sealed class WriteAheadLogTests
         var log = Open(disk, [], Prepared);
         for (var record = 0; record < 4; record++)
         {
-            log.TryAppend(1, new byte[1500], out _);
+            _ = log.AppendAsync(1, new byte[1500], TestContext.Current.CancellationToken);
             log.FlushPending();
         }
 
@@ -139,9 +139,9 @@ public sealed class WriteAheadLogTests
         var log = Open(disk, [], Prepared);
         disk.Capacity = disk.Names.Values.Sum(file => file.Length) + BatchHeader.Bytes + LogBatch.SizeOf(6) + 100;
 
-        log.TryAppend(1, Text("before"), out var before);
+        var before = log.AppendAsync(1, Text("before"), TestContext.Current.CancellationToken);
         log.FlushPending();
-        log.TryAppend(1, Text("after"), out var after);
+        var after = log.AppendAsync(1, Text("after"), TestContext.Current.CancellationToken);
         log.FlushPending();
 
         Assert.True(before.IsCompletedSuccessfully && after.IsCompletedSuccessfully);
@@ -154,12 +154,11 @@ public sealed class WriteAheadLogTests
         var disk = new SimulatedDisk();
         var log = Open(disk, []);
         disk.FailSyncAt = disk.Operations + 1;
-        log.TryAppend(1, Text("lost"), out var lost);
+        var lost = log.AppendAsync(1, Text("lost"), TestContext.Current.CancellationToken);
         log.FlushPending();
 
         await Assert.ThrowsAsync<LogFailedException>(() => lost);
         await Assert.ThrowsAsync<LogFailedException>(() => log.AppendAsync(1, Text("later"), TestContext.Current.CancellationToken));
-        Assert.Throws<LogFailedException>(() => log.TryAppend(1, Text("later"), out _));
         Assert.NotNull(log.Failure);
     }
 
@@ -176,7 +175,6 @@ public sealed class WriteAheadLogTests
             1, Text("cancelled, and long enough not to fit behind the first record, which takes nearly all of the room"), cancelled.Token);
         var third = log.AppendAsync(1, Text("third"), TestContext.Current.CancellationToken);
 
-        Assert.False(log.TryAppend(1, Text("x"), out _));
         Assert.Throws<ArgumentException>(() => { _ = log.AppendAsync(1, new byte[4096], cancelled.Token); });
         await cancelled.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
@@ -185,7 +183,6 @@ public sealed class WriteAheadLogTests
 
         Open(disk, records);
         Assert.Equal(["third"], records.Skip(1));
-        Assert.Throws<ArgumentException>(() => log.TryAppend(1, new byte[4096], out _));
     }
 
     [Fact]

@@ -34,9 +34,6 @@ internal sealed class BatchSequencer(
     private long _batches;
     private int _expected;
 
-    /// <summary>The number of requests that are queued for a batch.</summary>
-    public int Waiting => _waiting.Count;
-
     /// <summary>Whether no work is pending for callers or participants.</summary>
     public bool IsIdle => !HasBatchWork && _borrowing.IsSettled;
 

@@ -16,9 +16,6 @@ internal sealed class Intake(string silo)
     private readonly Dictionary<string, long> _last = [];
     private readonly Queue<TakenEvent> _waiting = [];
 
-    /// <summary>How many events are not acknowledged.</summary>
-    public int Count => _waiting.Count;
-
     public TakenEvent Take(string name, byte[] content, Action acknowledge)
     {
         ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_last, name, out _);

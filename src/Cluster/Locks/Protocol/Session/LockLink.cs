@@ -48,9 +48,6 @@ internal sealed partial class LockLink
 
     public LinkState State { get; private set; }
 
-    /// <summary>The highest shard epoch that this client has seen.</summary>
-    public long Epoch => _epoch;
-
     /// <summary>When the lease of all held claims expires unless it is renewed, on the client's clock.</summary>
     public TimeSpan HeldUntil { get; private set; }
 
