@@ -37,7 +37,7 @@ internal sealed class Database : IDisposable
         var settings = string.Create(CultureInfo.InvariantCulture, $"""
             SET memory_limit = '{request.MemoryBytes}B';
             SET threads = {request.Threads};
-            SET temp_directory = {Quoted(folder)};
+            SET temp_directory = {SqlText.Quoted(folder)};
             SET max_temp_directory_size = '{request.SpillBytes}B';
             SET GLOBAL partitioned_write_max_open_files = {TableFileWriter.MaxOpen};
             SET GLOBAL partitioned_write_flush_threshold = 131072;
@@ -46,7 +46,7 @@ internal sealed class Database : IDisposable
             SET autoload_known_extensions = false;
             SET allow_community_extensions = false;
             SET allow_persistent_secrets = false;
-            SET custom_extension_repository = {Quoted(Path.Combine(folder, "none"))};
+            SET custom_extension_repository = {SqlText.Quoted(Path.Combine(folder, "none"))};
             SET GLOBAL TimeZone = 'UTC';
             -- with the allowed paths of version {FileGrants.Version}, and with inputs: {request.InputFolder.Length > 0}
             """);
@@ -88,13 +88,7 @@ internal sealed class Database : IDisposable
     }
 
     /// <summary>Formats a SQL list of string literals.</summary>
-    public static string List(IEnumerable<string> texts) => $"[{string.Join(", ", texts.Select(Quoted))}]";
-
-    /// <summary>Formats a SQL string literal.</summary>
-    public static string Quoted(string text) => SqlText.Quoted(text);
-
-    /// <summary>Formats a quoted SQL identifier.</summary>
-    public static string Identifier(string name) => SqlText.Identifier(name);
+    public static string List(IEnumerable<string> texts) => $"[{string.Join(", ", texts.Select(SqlText.Quoted))}]";
 
     /// <summary>Opens a connection. Its temporary objects are dropped when it closes.</summary>
     public DuckDBConnection Connect()

@@ -61,8 +61,8 @@ internal static partial class FileGrants
         Folders.RemoveWhere(folder => RealPath.Of(folder) != folder);
         Paths.RemoveWhere(path => RealPath.Of(path) != path);
         return $"""
-            SET allowed_directories = [{string.Join(", ", Folders.Concat(own).Except([""]).Select(Database.Quoted))}];
-            SET allowed_paths = [{string.Join(", ", Paths.Select(Database.Quoted))}]::VARCHAR[];
+            SET allowed_directories = [{string.Join(", ", Folders.Concat(own).Except([""]).Select(SqlText.Quoted))}];
+            SET allowed_paths = [{string.Join(", ", Paths.Select(SqlText.Quoted))}]::VARCHAR[];
             SET enable_external_access = false;
             """;
     }

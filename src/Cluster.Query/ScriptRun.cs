@@ -44,7 +44,7 @@ internal static class ScriptRun
 
     private static long? Run(DuckDBConnection database, DuckDBCommand command, RowFiles files, ScriptStep step)
     {
-        var (name, query) = (Database.Identifier(step.Name), step.Text);
+        var (name, query) = (SqlText.Identifier(step.Name), step.Text);
         if (step.Kind == ScriptStepKind.Files)
             query = files.Read(database, step.Text.Split(' '));
         else
@@ -65,7 +65,7 @@ internal static class ScriptRun
             ScriptStepKind.Files or ScriptStepKind.View => $"CREATE OR REPLACE TEMP VIEW {name} AS {query}",
             ScriptStepKind.Table => $"CREATE TEMP TABLE {name} AS {query}",
             ScriptStepKind.Rows => ParquetRows.Writing(query, columns, step.Name, "snappy"),
-            ScriptStepKind.Lines => $"COPY ({query}) TO {Database.Quoted(step.Name)} (FORMAT json)",
+            ScriptStepKind.Lines => $"COPY ({query}) TO {SqlText.Quoted(step.Name)} (FORMAT json)",
             _ => query,
         };
         if (step.Kind == ScriptStepKind.Number)

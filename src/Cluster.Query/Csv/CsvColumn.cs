@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
 
@@ -74,7 +75,7 @@ internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<C
             if (file.Form(place).Doubt is { IsRefusal: false } doubt)
             {
                 return $"{doubt.Describe(file.Saved.Path, Name)} " + (doubt.Kind != DoubtKind.CommaInValue ? Remedy
-                    : $"For numbers: FROM read_csv({Database.Quoted(file.Saved.Path)}, decimal_separator = ',').");
+                    : $"For numbers: FROM read_csv({SqlText.Quoted(file.Saved.Path)}, decimal_separator = ',').");
             }
         }
 

@@ -53,12 +53,12 @@ internal static class CsvCopy
         // Let DuckDB detect times and booleans among the text columns.
         var open = own.Where(column => column.Typed is null && column.Places.All(place => place.Key.IsLeftToDuckDb(place.Value)))
             .Select(column => column.Name).ToHashSet();
-        var guessing = $"FROM read_csv({Database.Quoted(copy)}, {Dialect}, sample_size = -1, auto_type_candidates = ['BOOLEAN', 'TIME'], "
+        var guessing = $"FROM read_csv({SqlText.Quoted(copy)}, {Dialect}, sample_size = -1, auto_type_candidates = ['BOOLEAN', 'TIME'], "
             + $"types = {TableReading.Struct(written.Where(column => !open.Contains(column.Name)))})";
         var read = open.Count == 0
             ? written
             : written.Zip(ResultColumns.Of(database, guessing, []), (column, found) => column with { Type = found.Type });
-        var selected = own.Zip(readings, (column, how) => (column.Name, how.Value(Database.Identifier(column.Name))));
+        var selected = own.Zip(readings, (column, how) => (column.Name, how.Value(SqlText.Identifier(column.Name))));
         var options = $"{Dialect}, auto_detect = false, columns = {TableReading.Struct(read)}";
         return new TableReading([new FileGroup([copy], "read_csv", options, TableReading.Select(selected, partitions))])
         {
@@ -104,7 +104,7 @@ internal static class CsvCopy
             if (bytes > MaxRowLength)
             {
                 throw new QueryException($"{path}, line {line}: the row has more than {MaxRowLength:N0} bytes. Allow it: "
-                    + $"FROM read_csv({Database.Quoted(path)}, max_line_size = {2 * bytes}).");
+                    + $"FROM read_csv({SqlText.Quoted(path)}, max_line_size = {2 * bytes}).");
             }
 
             if (writer.BaseStream.Position > room)
@@ -116,5 +116,5 @@ internal static class CsvCopy
         }
     }
 
-    private static string Quoted(string text) => text.Length == 0 ? "" : Database.Identifier(text);
+    private static string Quoted(string text) => text.Length == 0 ? "" : SqlText.Identifier(text);
 }

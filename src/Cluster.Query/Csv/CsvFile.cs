@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
 
@@ -75,7 +76,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
     /// <summary>Why a column cannot be read without an option; null if it can.</summary>
     public string? Refusal(int column, string name)
     {
-        var call = $"FROM read_csv({Database.Quoted(saved.Path)}";
+        var call = $"FROM read_csv({SqlText.Quoted(saved.Path)}";
         return Form(column).Doubt switch
         {
             { Kind: DoubtKind.DecimalSign } doubt =>
@@ -83,7 +84,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
             { Kind: DoubtKind.DateOrder } doubt => $"{doubt.Describe(saved.Path, name)} Give the format: {call}, dateformat = '%d/%m/%Y').",
             { } doubt when IsLateStray(column) =>
                 $"{saved.Path}, line {doubt.Line}: column {name} holds numbers or dates of one form, and '{doubt.Value}' does not fit. "
-                + $"Correct it, or read the column as text: {call}, types = {{{Database.Quoted(name)}: 'VARCHAR'}}).",
+                + $"Correct it, or read the column as text: {call}, types = {{{SqlText.Quoted(name)}: 'VARCHAR'}}).",
             _ => null,
         };
     }

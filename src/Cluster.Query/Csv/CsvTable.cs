@@ -97,7 +97,7 @@ internal static partial class CsvTable
     private static bool Parses(DuckDBConnection database, TableReading reading, IEnumerable<CsvColumn> columns)
     {
         var counts = columns.Where(column => column is { Refusal: null, Typed: null })
-            .Select(column => $", count({Database.Identifier(column.Name)})");
+            .Select(column => $", count({SqlText.Identifier(column.Name)})");
         try
         {
             Database.Run(database, $"SELECT count(*){string.Concat(counts)} FROM ({reading.Query(false)})");
@@ -132,7 +132,7 @@ internal static partial class CsvTable
                     reading = reading.Without(markers, files[0].Saved.Path);
 
                 read[index] = read[index] with { Type = reading.ReadAs };
-                var value = reading.Value(Database.Identifier(read[index].Name));
+                var value = reading.Value(SqlText.Identifier(read[index].Name));
                 values.Add((column.Name, column.Typed?.Of($"({value})::VARCHAR")
                     ?? (reading.Type == column.Type ? value : $"({value})::{column.Type}")));
             }

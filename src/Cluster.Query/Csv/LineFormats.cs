@@ -59,7 +59,7 @@ internal static partial class LineFormats
 
         using var reader = command.ExecuteReader();
         reader.Read();
-        var start = $"FROM read_csv({Database.Quoted(name)}, ";
+        var start = $"FROM read_csv({SqlText.Quoted(name)}, ";
         var prompt = reader.GetString(0);
         if (!prompt.StartsWith(start, StringComparison.Ordinal) || !prompt.EndsWith(");", StringComparison.Ordinal))
             return null;
@@ -83,7 +83,7 @@ internal static partial class LineFormats
     private static string Sniffing(DuckDBConnection database, JsonObject? call, string name)
     {
         if (call is null)
-            return $"SELECT * FROM sniff_csv({Database.Quoted(name)})";
+            return $"SELECT * FROM sniff_csv({SqlText.Quoted(name)})";
 
         var sniff = call.DeepClone().AsObject();
         sniff["function_name"] = "sniff_csv";

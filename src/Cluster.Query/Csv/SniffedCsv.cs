@@ -42,7 +42,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
         var asText = TableReading.Struct(Columns.Select(column => column with { Type = ColumnReading.Text }));
         using var command = database.CreateCommand();
         command.UseStreamingMode = true;
-        command.CommandText = $"FROM read_csv({Database.Quoted(path)}, {Options}, auto_detect = false, columns = {asText}, "
+        command.CommandText = $"FROM read_csv({SqlText.Quoted(path)}, {Options}, auto_detect = false, columns = {asText}, "
             + $"hive_partitioning = false){(isWhole ? "" : $" LIMIT {TableReadings.SampleRows}")}";
         using var reader = command.ExecuteReader();
         for (var line = Lines.Skip + (Lines.HasHeader ? 2L : 1L); reader.Read(); line++)
@@ -53,7 +53,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
         $"skip = {lines.Skip}, header = {(lines.HasHeader ? "true" : "false")}, delim = {Mark(lines.Delimiter)}, "
         + $"quote = {Mark(lines.Quote)}, escape = {Mark(lines.Escape)}, comment = {Mark(lines.Comment)}");
 
-    private static string Mark(char? mark) => Database.Quoted($"{mark}");
+    private static string Mark(char? mark) => SqlText.Quoted($"{mark}");
 
     /// <summary>
     /// DuckDB also supports comments, single quotes and backslashes. By default, it would skip all rows before a ragged one.
@@ -94,7 +94,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
             return Database.Rows(database, $"""
                 SELECT Delimiter, Quote, "Escape", "Comment", SkipRows::INT, HasHeader, DateFormat, TimestampFormat,
                     list_transform("Columns", lambda item: item.name), list_transform("Columns", lambda item: item.type)
-                FROM sniff_csv({Database.Quoted(path)}{options})
+                FROM sniff_csv({SqlText.Quoted(path)}{options})
                 """, Read)[0];
         }
         catch (DuckDBException e) when (e.ErrorType != DuckDB.NET.Native.DuckDBErrorType.Permission)

@@ -53,7 +53,7 @@ internal sealed unsafe class PackedWriter(IReadOnlyList<ResultColumn> columns, i
     public List<string> Write(DuckDBCommand command, string query, long fewRows)
     {
         // The casts make certain that each vector has the layout by which it is read.
-        var values = string.Join(", ", columns.Select(column => $"{Database.Identifier(column.Name)}::{column.Type}"));
+        var values = string.Join(", ", columns.Select(column => $"{SqlText.Identifier(column.Name)}::{column.Type}"));
         command.CommandText = $"SELECT count({Function}({values}, \"{WorkerRequest.Bucket}\"::USMALLINT)) FROM ({query})";
         _current = this;
         try

@@ -28,12 +28,12 @@ internal static partial class ParquetRows
     /// <param name="compression">A codec by DuckDB's name.</param>
     public static string Writing(string rows, IReadOnlyList<ResultColumn> columns, string path, string compression) =>
         $"COPY (SELECT {Select(columns, type => Array.Find(Disguises, disguise => disguise.Type == type)?.Store)} FROM ({rows})) "
-        + $"TO {Database.Quoted(path)} (FORMAT parquet, COMPRESSION {compression}, WRITE_BLOOM_FILTER false)";
+        + $"TO {SqlText.Quoted(path)} (FORMAT parquet, COMPRESSION {compression}, WRITE_BLOOM_FILTER false)";
 
     /// <summary>The query that reads files with the same columns.</summary>
     public static string Reading(DuckDBConnection database, IEnumerable<string> paths)
     {
-        var files = $"FROM read_parquet([{string.Join(", ", paths.Select(Database.Quoted))}], hive_partitioning = false)";
+        var files = $"FROM read_parquet([{string.Join(", ", paths.Select(SqlText.Quoted))}], hive_partitioning = false)";
         var columns = Select(
             ResultColumns.Of(database, files, []), type => Array.Find(Disguises, disguise => disguise.StoredAs == type)?.Restore);
         return $"SELECT {columns} {files}";
@@ -48,7 +48,7 @@ internal static partial class ParquetRows
 
     private static string Select(IReadOnlyList<ResultColumn> columns, Func<string, Func<string, string>?> conversionOf) =>
         string.Join(", ", columns.Select(column =>
-            Database.Identifier(column.Name) is var name && conversionOf(column.Type) is { } convert
+            SqlText.Identifier(column.Name) is var name && conversionOf(column.Type) is { } convert
                 ? $"{convert(name)} AS {name}"
                 : name));
 

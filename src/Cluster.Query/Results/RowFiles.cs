@@ -37,7 +37,7 @@ internal sealed class RowFiles
         }
 
         Database.Run(database, string.Create(CultureInfo.InvariantCulture,
-            $"ATTACH {Database.Quoted(path)} AS \"{Output}\" (TYPE duckdb, BLOCK_SIZE {(areMany ? LargeBlocks : SmallBlocks)})"));
+            $"ATTACH {SqlText.Quoted(path)} AS \"{Output}\" (TYPE duckdb, BLOCK_SIZE {(areMany ? LargeBlocks : SmallBlocks)})"));
         command.CommandText = $"CREATE TABLE \"{Output}\".main.rows AS {rows}";
         command.ExecuteNonQuery();
         Database.Run(database, $"DETACH \"{Output}\"");
@@ -55,7 +55,7 @@ internal sealed class RowFiles
     private string Attach(DuckDBConnection database, string path)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"\"cluster input {_attached.Count}\"");
-        Database.Run(database, $"ATTACH {Database.Quoted(path)} AS {name} (TYPE duckdb, READ_ONLY)");
+        Database.Run(database, $"ATTACH {SqlText.Quoted(path)} AS {name} (TYPE duckdb, READ_ONLY)");
         _attached.Add(name);
         return name;
     }

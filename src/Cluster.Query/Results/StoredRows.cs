@@ -44,7 +44,7 @@ internal sealed class StoredRows : IDisposable
         foreach (var table in _request.Stored.GroupBy(file => file.Table, file => file.Path))
         {
             var rows = PackedReader.Reading([.. table], _request.OnlyBucket) ?? $"FROM ({files.Read(database, [.. table])}) {where}";
-            Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS {rows}");
+            Database.Run(database, $"CREATE TEMP VIEW {SqlText.Identifier(table.Key)} AS {rows}");
         }
 
         return files;
@@ -59,7 +59,7 @@ internal sealed class StoredRows : IDisposable
     {
         var limit = new FolderLimit(_given, _request.StoreBytes, SizeChecks,
             $"A part of the query gives more than {_request.StoreBytes >> 20:N0} MiB (Cluster:Sql:SpillBytes or MaxResultBytes).");
-        var rows = $"SELECT * FROM ({text}) AS query({string.Join(", ", _request.StoreAs.Select(Database.Identifier))})";
+        var rows = $"SELECT * FROM ({text}) AS query({string.Join(", ", _request.StoreAs.Select(SqlText.Identifier))})";
         var files = limit.Run(
             command, () => _request.Buckets == 1 ? [Write(database, command, rows, areMany: false)] : Divide(database, command, rows));
         _isGiven = true;
@@ -103,7 +103,7 @@ internal sealed class StoredRows : IDisposable
     /// <summary>DuckDB's database files treat 0 and -0 as one value. A part therefore fails on -0, and the query runs unsplit.</summary>
     private static string RefusingNegativeZero(string rows, IReadOnlyList<ResultColumn> columns)
     {
-        var found = string.Join(" OR ", columns.SelectMany(column => new SqlType(column.Type).Leaves(Database.Identifier(column.Name)))
+        var found = string.Join(" OR ", columns.SelectMany(column => new SqlType(column.Type).Leaves(SqlText.Identifier(column.Name)))
             .Where(one => one.Leaf.Text is "DOUBLE" or "FLOAT")
             .Select(one => $"len(list_filter({one.Values}, lambda item: item = 0 AND signbit(item))) > 0"));
         return found.Length == 0 ? rows : $"FROM ({rows}) WHERE if({found}, error('-0 would lose its sign between silos'), true)";

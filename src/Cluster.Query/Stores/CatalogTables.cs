@@ -14,13 +14,13 @@ internal static class CatalogTables
     {
         foreach (var table in names.Select(Find).OfType<PinnedTable>().Distinct())
         {
-            var nulls = table.Columns.Select(column => $"NULL::{column.Type} AS {Database.Identifier(column.Name)}");
+            var nulls = table.Columns.Select(column => $"NULL::{column.Type} AS {SqlText.Identifier(column.Name)}");
             var rows = columns is not null && table.Files.Length > 0
                 ? columns.Select(
                     database, "read_parquet", [.. table.Files.Select(file => file.Path)],
                     SliceTable.Reading([Reading(database, table, table.Files)]))
                 : $"SELECT {string.Join(", ", nulls)} WHERE false";
-            Database.Run(database, $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(table.Name)} AS {rows}");
+            Database.Run(database, $"CREATE OR REPLACE TEMP VIEW {SqlText.Identifier(table.Name)} AS {rows}");
         }
     }
 
@@ -50,7 +50,7 @@ internal static class CatalogTables
             string value;
             if (Array.IndexOf(table.Partitions, name) is >= 0 and var partition)
             {
-                value = ByFile(type, file => file.Partition[partition] is { } text ? Database.Quoted(text) : "NULL");
+                value = ByFile(type, file => file.Partition[partition] is { } text ? SqlText.Quoted(text) : "NULL");
             }
             else if (name == PinnedTable.Position && files[0].FirstPosition is not null)
             {
@@ -60,12 +60,12 @@ internal static class CatalogTables
             {
                 // Under its own name, a column could hide DuckDB's file_index or file_row_number.
                 var (alias, stored) = ($"{name} (stored)", table.Stored?[index] ?? table.Columns[index]);
-                schema.Add($"{Database.Quoted(stored.Name)}: "
-                    + $"{{name: {Database.Quoted(alias)}, type: {Database.Quoted(stored.Type)}, default_value: NULL}}");
-                value = Rename(Database.Identifier(alias), new(stored.Type), new(type));
+                schema.Add($"{SqlText.Quoted(stored.Name)}: "
+                    + $"{{name: {SqlText.Quoted(alias)}, type: {SqlText.Quoted(stored.Type)}, default_value: NULL}}");
+                value = Rename(SqlText.Identifier(alias), new(stored.Type), new(type));
             }
 
-            select.Add($"{value} AS {Database.Identifier(name)}");
+            select.Add($"{value} AS {SqlText.Identifier(name)}");
         }
 
         return new FileGroup(
@@ -87,7 +87,7 @@ internal static class CatalogTables
     private static string Rename(string value, SqlType stored, SqlType type)
     {
         var fields = stored.Children.Zip(type.Children, (from, to) =>
-            $"{Database.Quoted(to.Name)}: {Rename($"struct_extract({value}, {Database.Quoted(from.Name)})", from, to)}");
+            $"{SqlText.Quoted(to.Name)}: {Rename($"struct_extract({value}, {SqlText.Quoted(from.Name)})", from, to)}");
         return stored.Text == type.Text ? value : type.Kind switch
         {
             SqlType.Nesting.Struct => $"CASE WHEN {value} IS NOT NULL THEN {{{string.Join(", ", fields)}}} END",

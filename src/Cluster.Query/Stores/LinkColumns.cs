@@ -39,7 +39,7 @@ internal static class LinkColumns
             StoreFiles.Fetch(links);
             var (start, table) = (PlaceOf(source)!.Value, Written(text, source));
             var name = source["function"] is null ? Path.GetFileName(NameOf(source)!).TrimStart('.').Split('.')[0] : NameOf(source)!;
-            var alias = Text(source, "alias") == "" ? $" AS {Database.Identifier(name)}" : "";
+            var alias = Text(source, "alias") == "" ? $" AS {SqlText.Identifier(name)}" : "";
             var select = Select(source, table);
             edits.Add((start, token => $"(SELECT {select} FROM {token}"));
             edits.Add((start + Encoding.UTF8.GetByteCount(table), token => $" AS \"{Inner}\"){alias} {token}"));
@@ -56,7 +56,7 @@ internal static class LinkColumns
             var chosen = source["function"] is null ? [] : QueryTree.Options(source).Where(IsFileName).Select(one => NameIn(one.Value));
             string?[] names = [FileName, "file_name", "Prompt", .. chosen];
             var shown = columns.Where(column => column.Type == "VARCHAR" && names.Contains(column.Name)).Select(column => column.Name)
-                .Select(Database.Identifier).Select(column => $"{StoreFiles.PathIn(column)} AS {column}").ToList();
+                .Select(SqlText.Identifier).Select(column => $"{StoreFiles.PathIn(column)} AS {column}").ToList();
             var hidden = Hidden.Where(name => uses.Names(name) && !columns.Any(column => SqlText.IsSameName(column.Name, name)))
                 .Where(name => Binds($"SELECT {name} FROM {table}"))
                 .Select(name => $", {(name == FileName ? StoreFiles.PathIn(name) : name)} AS {name}");

@@ -42,7 +42,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
         var names = unread.ConvertAll(column => column.Name);
         StoreFiles.FetchColumns(
             files, [.. mapped?.Stored!.Where((_, i) => names.Contains(mapped.Columns[i].Name)).Select(column => column.Name) ?? names]);
-        var errors = unread.Select(column => $"error('{NotFetched}')::VARCHAR::{column.Type} AS {Database.Identifier(column.Name)}");
+        var errors = unread.Select(column => $"error('{NotFetched}')::VARCHAR::{column.Type} AS {SqlText.Identifier(column.Name)}");
         return unread.Count == 0 ? rows : $"SELECT * REPLACE ({string.Join(", ", errors)}) FROM ({rows})";
     }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
@@ -60,14 +61,14 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
 
     /// <summary>Fails the queries that read the column, and only those.</summary>
     public static ColumnReading Refused(string type, string reason) =>
-        new(type, Text, value => $"(CASE WHEN {value} IS NOT NULL THEN error({Database.Quoted(reason)}) END)::{type}");
+        new(type, Text, value => $"(CASE WHEN {value} IS NOT NULL THEN error({SqlText.Quoted(reason)}) END)::{type}");
 
     /// <summary>Forces inspection of all rows if a query reads the column, because the sample is ambiguous.</summary>
     public static ColumnReading Unsettled(string type, string file) => Refused(type, MisfitIn(file));
 
     /// <summary>The same reading, with NULL for some markers of missing values.</summary>
     public ColumnReading Without(IEnumerable<string> markers, string file) => new(Type, Text, value =>
-        Value($"(CASE WHEN {value} IN ({string.Join(", ", markers.Select(Database.Quoted))}) THEN NULL {Cast(value, ReadAs, file)} END)"));
+        Value($"(CASE WHEN {value} IN ({string.Join(", ", markers.Select(SqlText.Quoted))}) THEN NULL {Cast(value, ReadAs, file)} END)"));
 
     private static string HasOffset(string value) => $"contains({value}, '+') OR {value} LIKE '%:%-%'";
 
@@ -77,7 +78,7 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     private static string MisfitIn(string file) =>
         $"A later value of a column in {file} {Misfit}. Give the column's type to read_csv (types) or read_json (columns).";
 
-    private static string Error(string file) => $"error({Database.Quoted(MisfitIn(file))})";
+    private static string Error(string file) => $"error({SqlText.Quoted(MisfitIn(file))})";
 
     [GeneratedRegex($"CSV Error on Line|CSV Parser state machine|JSON transform error|{Misfit}")]
     private static partial Regex RowFault();

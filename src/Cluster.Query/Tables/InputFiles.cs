@@ -210,7 +210,7 @@ internal sealed class InputFiles
 
         using var command = _database.CreateCommand();
         command.CommandText = $"SELECT file_name, num_rows FROM "
-            + $"parquet_file_metadata([{string.Join(", ", table.Files.Select(file => Database.Quoted(file.Name)))}])";
+            + $"parquet_file_metadata([{string.Join(", ", table.Files.Select(file => SqlText.Quoted(file.Name)))}])";
         using var reader = command.ExecuteReader();
         var rows = new Dictionary<string, long>(StringComparer.Ordinal);
         while (reader.Read())
@@ -228,7 +228,7 @@ internal sealed class InputFiles
     {
         var columns = Database.Rows(_database, $"""
             SELECT split_part(path_in_schema, ', ', 1), sum(total_compressed_size)::DOUBLE, sum(num_values)::DOUBLE
-            FROM (FROM parquet_metadata({Database.Quoted(file.Name)}) LIMIT 2048) GROUP BY 1
+            FROM (FROM parquet_metadata({SqlText.Quoted(file.Name)}) LIMIT 2048) GROUP BY 1
             """, row => (Name: row.GetString(0), Bytes: row.GetDouble(1), Values: row.GetDouble(2)));
         var used = columns.Where(column => _uses.MayRead(column.Name)).Sum(column => Math.Max(column.Bytes, column.Values));
         return Math.Min(1, used / Math.Max(1, columns.Sum(column => column.Bytes)));

@@ -27,7 +27,7 @@ internal static partial class JsonTable
         var isDelimited = function == "read_ndjson" || (files is [var only] && HasLines(only));
         var format = isDelimited ? "newline_delimited" : "auto";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
-        var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(Database.Identifier(column.First.Name))
+        var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(SqlText.Identifier(column.First.Name))
             .Where(leaf => IsConverted(leaf.Leaf)).Select(leaf => (column.First.Name, leaf.Leaf, leaf.Values))).ToList();
         var asText = $"read_json({Database.List(files)}, {Options(leaf => IsConverted(leaf) ? ColumnReading.Text : leaf.Text)}, {hive})";
         if (!AreKeys(database, columns, asText))
@@ -42,7 +42,7 @@ internal static partial class JsonTable
         var select = TableReading.Select(
             columns.Zip(types, (column, type) =>
             {
-                var value = type.Convert(Database.Identifier(column.Name), (leaf, read) => Of(leaf).Value(read));
+                var value = type.Convert(SqlText.Identifier(column.Name), (leaf, read) => Of(leaf).Value(read));
                 return (column.Name, typed.GetValueOrDefault(column.Name)?.Of(value) ?? value);
             }),
             partitions);
@@ -92,7 +92,7 @@ internal static partial class JsonTable
     private static bool AreKeys(DuckDBConnection database, List<ResultColumn> columns, string rows)
     {
         var counts = columns.Where(column => MadeUpName().IsMatch(column.Name))
-            .Select(column => $"count({Database.Identifier(column.Name)})").ToList();
+            .Select(column => $"count({SqlText.Identifier(column.Name)})").ToList();
         var query = $"SELECT least({string.Join(", ", counts)}) FROM (FROM {rows} LIMIT {TableReadings.SampleRows})";
         return columns is not [{ Name: "json" }] && (counts.Count == 0 || Database.Rows(database, query, row => row.GetInt64(0))[0] > 0);
     }
@@ -138,7 +138,7 @@ internal static partial class JsonTable
             {
                 return ColumnReading.Refused(type, $"'{column}' is '{doubt.Value}' in record {doubt.Line} of {file}, "
                     + "and no other date tells the order of day, month and year. "
-                    + $"Give the format: FROM read_json({Database.Quoted(file)}, dateformat = '%d-%m-%Y').");
+                    + $"Give the format: FROM read_json({SqlText.Quoted(file)}, dateformat = '%d-%m-%Y').");
             }
 
             var day = form.DayFirst == false ? "%m-%d-%Y" : "%d-%m-%Y";
@@ -198,7 +198,7 @@ internal static partial class JsonTable
                 SELECT {Select}{(withFileName ? $", {StoreFiles.PathIn(File)} AS {TableUses.FileName}" : "")}
                 FROM read_json({Database.List([example, .. Files])}, {Partitions},
                     filename = 'cluster file', maximum_sample_files = {SampleFiles + 1})
-                WHERE {File} <> {Database.Quoted(example)}
+                WHERE {File} <> {SqlText.Quoted(example)}
                 """);
         }
     }

@@ -34,14 +34,14 @@ internal static class JsonText
             types.ToDictionary(type => type.Key, type => type.Value.With(leaf => leaf.Text == "JSON" ? "JSON" : ColumnReading.Text)));
         var values = TableReading.Select(
             columns.Select(column => (column.Name,
-                $"({types[column.Name].Convert($"{Record}[{Database.Quoted(column.Name)}]", Unmarked)})::{column.Type}")),
+                $"({types[column.Name].Convert($"{Record}[{SqlText.Quoted(column.Name)}]", Unmarked)})::{column.Type}")),
             partitions);
         return new TableReading([group])
         {
             IsDivisible = false,
             FileName = File,
             From = call => $"(SELECT {values}, {File} FROM "
-                + $"(SELECT *, filename AS {File}, json_transform({Quoted}, {Database.Quoted(structure)}) AS {Record} FROM {call}))",
+                + $"(SELECT *, filename AS {File}, json_transform({Quoted}, {SqlText.Quoted(structure)}) AS {Record} FROM {call}))",
         };
     }
 

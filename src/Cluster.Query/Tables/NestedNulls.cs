@@ -20,7 +20,7 @@ internal static class NestedNulls
             var isNested = column.Type.Contains("STRUCT(", StringComparison.Ordinal)
                 || column.Type.Contains("MAP(", StringComparison.Ordinal);
             var wrapped = isNested ? new SqlType(column.Type).Convert(value, (_, leaf) => leaf, item => $"{{'{Field}': {item}}}") : value;
-            return $"{wrapped} AS {Database.Identifier(column.Name)}";
+            return $"{wrapped} AS {SqlText.Identifier(column.Name)}";
         });
         var names = string.Join(", ", columns.Select((_, index) => $"\"cluster {index}\""));
         return $"SELECT {string.Join(", ", values)} FROM ({query.TrimEnd().TrimEnd(';')}\n) AS wrapped({names})";

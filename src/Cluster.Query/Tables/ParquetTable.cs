@@ -33,7 +33,7 @@ internal static partial class ParquetTable
             };
         }
 
-        var firsts = layouts.ConvertAll(layout => $"FROM read_parquet({Database.Quoted(layout.First())}, hive_partitioning = false)");
+        var firsts = layouts.ConvertAll(layout => $"FROM read_parquet({SqlText.Quoted(layout.First())}, hive_partitioning = false)");
         var own = firsts.ConvertAll(first =>
             ResultColumns.Of(database, first, [])
                 .ToDictionary(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase));
@@ -52,7 +52,7 @@ internal static partial class ParquetTable
     public static TableReading ForShares(DuckDBConnection database, IReadOnlyList<string> files)
     {
         var (partitions, options) = TableReading.Partitions(database, files);
-        var columns = ResultColumns.Of(database, $"FROM read_parquet({Database.Quoted(files[0])}, hive_partitioning = false)", []);
+        var columns = ResultColumns.Of(database, $"FROM read_parquet({SqlText.Quoted(files[0])}, hive_partitioning = false)", []);
         var select = TableReading.Select(columns.Select(column => (column.Name, Value(column, column.Type, false))), partitions);
         var hasRowNumbers = !columns.Concat(partitions).Any(column => SqlText.IsSameName(column.Name, "file_row_number"));
         return new TableReading([new(files, "read_parquet", $"{options}, {WithNaN}", select) { HasRowNumbers = hasRowNumbers }]);
@@ -69,15 +69,15 @@ internal static partial class ParquetTable
 
         var (place, name) = uses.Tables.First(use => use.Place == TableUses.PlaceOf(table));
         var stem = FolderTables.IsGlob(name) ? name : Path.GetFileName(name).TrimStart('.').Split('.')[0];
-        var alias = TableUses.Text(table, "alias") == "" ? $" AS {Database.Identifier(stem)}" : "";
+        var alias = TableUses.Text(table, "alias") == "" ? $" AS {SqlText.Identifier(stem)}" : "";
         return FolderTables.FunctionFor(name) == "read_parquet"
-            ? [(place, _ => $"read_parquet({Database.Quoted(name)}, {WithNaN}){alias}")]
+            ? [(place, _ => $"read_parquet({SqlText.Quoted(name)}, {WithNaN}){alias}")]
             : [];
     }
 
     /// <summary>DuckDB itself writes no bounds for a column with NaN.</summary>
     private static bool MayHideNaN(DuckDBConnection database, IReadOnlyList<string> files) => Database.Rows(database, $"""
-        SELECT EXISTS (FROM parquet_schema({Database.Quoted(files[0])}) WHERE type IN ('FLOAT', 'DOUBLE'))
+        SELECT EXISTS (FROM parquet_schema({SqlText.Quoted(files[0])}) WHERE type IN ('FLOAT', 'DOUBLE'))
             AND EXISTS (FROM parquet_file_metadata({Database.List(files)}) WHERE NOT starts_with(concat(created_by), 'DuckDB'))
         """, row => row.GetBoolean(0))[0];
 
@@ -100,7 +100,7 @@ internal static partial class ParquetTable
     /// <summary>Casts a file's column to the table's type. A round trip through text keeps DuckDB from using wrong bounds.</summary>
     private static string Value(ResultColumn column, string? own, bool hasWrongBounds)
     {
-        var value = own is null ? "NULL" : new SqlType(own).Convert(Database.Identifier(column.Name), (leaf, stored) =>
+        var value = own is null ? "NULL" : new SqlType(own).Convert(SqlText.Identifier(column.Name), (leaf, stored) =>
             hasWrongBounds && leaf.Text.StartsWith(ColumnReading.Timestamp, StringComparison.Ordinal)
                 ? $"({stored}::VARCHAR || '')::{leaf.Text}"
                 : stored);

@@ -130,7 +130,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             {
                 named[name].ToList().ForEach(table => _places[table.Place] = _sources[view]);
                 edits.AddRange(named[name].Where(table => view != name || table.IsQualified || table.Alias is not null).Select(table =>
-                    (table, Database.Quoted(view) + (table.Alias is null ? "" : $" AS {Database.Identifier(table.Alias)}"))));
+                    (table, SqlText.Quoted(view) + (table.Alias is null ? "" : $" AS {SqlText.Identifier(table.Alias)}"))));
             }
         }
 
@@ -226,7 +226,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
 
     private static void Define(DuckDBConnection database, string name, Source source, string rows) =>
         Database.Run(database, source.Function is null
-            ? $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(name)} AS {rows}"
+            ? $"CREATE OR REPLACE TEMP VIEW {SqlText.Identifier(name)} AS {rows}"
             : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\", encoding := NULL) AS TABLE {rows}");
 
     /// <summary>Defines a view or macro over files. Returns false if DuckDB reads them correctly without one.</summary>

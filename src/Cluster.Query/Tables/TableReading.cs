@@ -53,7 +53,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
 
     /// <summary>Formats columns as a struct literal, for options such as <c>columns</c>.</summary>
     public static string Struct(IEnumerable<ResultColumn> columns) =>
-        $"{{{string.Join(", ", columns.Select(column => $"{Database.Quoted(column.Name)}: {Database.Quoted(column.Type)}"))}}}";
+        $"{{{string.Join(", ", columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}";
 
     /// <summary>
     /// A select list of columns, followed by those of the partitions. A partition replaces a column of its name, as in DuckDB.
@@ -63,7 +63,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         var keys = partitions.Select(partition => partition.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         return string.Join(", ", columns.Concat(partitions.Select(partition => (partition.Name, Value: "")))
             .DistinctBy(column => column.Name, StringComparer.OrdinalIgnoreCase)
-            .Select(column => $"{(keys.Contains(column.Name) ? "" : $"{column.Value} AS ")}{Database.Identifier(column.Name)}"));
+            .Select(column => $"{(keys.Contains(column.Name) ? "" : $"{column.Value} AS ")}{SqlText.Identifier(column.Name)}"));
     }
 
     public string Query(bool withFileName)

@@ -199,7 +199,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         List<(string Stored, string Value)> Hashes(string rows, Func<string, FileColumn, string> value)
         {
             var sums = from column in columns
-                       let name = Database.Identifier(column.Name)
+                       let name = SqlText.Identifier(column.Name)
                        select $"concat(sum(hash({Stored(name, column.ExactTarget!)}))), concat(sum(hash({value(name, column)})))";
             return [.. Aggregate(sums, rows).Chunk(2).Select(pair => (pair[0], pair[1]))];
         }

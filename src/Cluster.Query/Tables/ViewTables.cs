@@ -12,7 +12,7 @@ internal static class ViewTables
         foreach (var view in views)
         {
             using var command = database.CreateCommand();
-            command.CommandText = $"CREATE TEMP VIEW {Database.Identifier(view.Name)} AS FROM read_json({Database.Quoted(view.Path)}, "
+            command.CommandText = $"CREATE TEMP VIEW {SqlText.Identifier(view.Name)} AS FROM read_json({SqlText.Quoted(view.Path)}, "
                 + $"format = 'newline_delimited', columns = {view.Columns})";
             command.ExecuteNonQuery();
         }

@@ -8,13 +8,13 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
     /// <summary>The item of a select list that gives the table's column.</summary>
     public string Sql(ChangedValues? changes)
     {
-        var value = Source is null ? "NULL" : Database.Identifier(Source.Name);
+        var value = Source is null ? "NULL" : SqlText.Identifier(Source.Name);
         value = Source is null || changes is null
             ? $"CAST({value} AS {Target.Type})"
             : changes.Convert(value, Source.Type, Target with { Type = Target.ValueType });
         value = Target.Declared is null ? value : $"CAST({value} AS {Target.Type})";
-        var refusal = Database.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
-        return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {Database.Identifier(Target.Name)}";
+        var refusal = SqlText.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
+        return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {SqlText.Identifier(Target.Name)}";
     }
 
     public static List<ColumnAssignment> ForNewTable(IReadOnlyList<ResultColumn> given, QueryOutput output, List<string> warnings)

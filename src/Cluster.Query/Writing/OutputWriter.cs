@@ -48,14 +48,14 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         if (output.Format == QueryOutput.Parquet)
         {
             var values = ColumnsOf(rows).Select(column =>
-                $"{Database.Identifier(column.Name)}::{StoredTypes.InParquet(column)} AS {Database.Identifier(column.Name)}");
+                $"{SqlText.Identifier(column.Name)}::{StoredTypes.InParquet(column)} AS {SqlText.Identifier(column.Name)}");
             rows = $"SELECT {string.Join(", ", values)} {rows}";
         }
 
         var order = output.IsRepeatable && !IsSorted(query) ? " ORDER BY ALL" : "";
-        var options = string.Concat(output.Options.Select(option => $", {option.Key} {Database.Quoted(option.Value)}"));
+        var options = string.Concat(output.Options.Select(option => $", {option.Key} {SqlText.Quoted(option.Value)}"));
         command.CommandText =
-            $"COPY ({rows}{order}) TO {Database.Quoted(Path.Combine(folder, SingleFile))} (FORMAT {output.Format}{options}, RETURN_FILES)";
+            $"COPY ({rows}{order}) TO {SqlText.Quoted(Path.Combine(folder, SingleFile))} (FORMAT {output.Format}{options}, RETURN_FILES)";
         return new WrittenRows([new WrittenFile(SingleFile, (long)command.ExecuteScalar()!)], [], []);
     }
 
@@ -96,9 +96,9 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         {
             var texts = columns.ConvertAll(column => converted.Contains(column) ? column with { Type = "VARCHAR" } : column);
             Insert(TextsTable, texts, values);
-            var counts = converted.Select(column => $"max({_changes.Count(Database.Identifier(column.Name), "VARCHAR", column)})");
+            var counts = converted.Select(column => $"max({_changes.Count(SqlText.Identifier(column.Name), "VARCHAR", column)})");
             var ranges = converted.Where(ChangedValues.MayWrap)
-                .Select(column => $"max(TRY_CAST({Database.Identifier(column.Name)} AS DOUBLE)::BIGINT::{column.Type})");
+                .Select(column => $"max(TRY_CAST({SqlText.Identifier(column.Name)} AS DOUBLE)::BIGINT::{column.Type})");
             Database.Run(database, $"SELECT {string.Join(", ", counts.Concat(ranges))} FROM {TextsTable}");
         }
 
@@ -108,7 +108,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
 
     private void Insert(string table, List<TargetColumn> columns, string values)
     {
-        var definitions = columns.Select(column => $"{Database.Identifier(column.Name)} {column.Type}");
+        var definitions = columns.Select(column => $"{SqlText.Identifier(column.Name)} {column.Type}");
         Database.Run(database, $"CREATE TEMP TABLE {table} ({string.Join(", ", definitions)})");
 
         // DuckDB converts each value by itself only if VALUES directly follows the table's name.

@@ -22,7 +22,7 @@ internal sealed class TableFileWriter(
     private const string SortedTable = "\"cluster sorted\"";
     private const string TooManyFiles = "The rows have too many partitions for one pass.";
 
-    private readonly string _keys = string.Join(", ", partitions.Select(column => Database.Identifier(column.Name)));
+    private readonly string _keys = string.Join(", ", partitions.Select(column => SqlText.Identifier(column.Name)));
 
     public List<WrittenFile> Write(string query) =>
         [.. (partitions.Count == 0 ? Copy(query, "all") : WritePartitions(query)).SelectMany(DivideIfLarge)];
@@ -30,7 +30,7 @@ internal sealed class TableFileWriter(
     /// <summary>Writes a single file, because DuckDB keeps no order across several.</summary>
     public List<WrittenFile> WriteInOrder(string query)
     {
-        command.CommandText = $"COPY ({query}) TO {Database.Quoted(Path.Combine(folder, "all.parquet"))} "
+        command.CommandText = $"COPY ({query}) TO {SqlText.Quoted(Path.Combine(folder, "all.parquet"))} "
             + $"(FORMAT parquet, PRESERVE_ORDER true, ROW_GROUP_SIZE {GroupRows}, WRITE_BLOOM_FILTER false, RETURN_STATS)";
         return WrittenStatistics.Read(database, command, columns, folder);
     }
@@ -48,7 +48,7 @@ internal sealed class TableFileWriter(
         command.Parameters.Clear();
         var groupRows = Math.Clamp((long)(file.Rows * (fileBytes / 8.0) / large.Length), MinGroupRows, GroupRows);
         var pieces = new TableFileWriter(database, command, [.. columns.Except(partitions)], [], folder, fileBytes)
-            .Copy($"FROM read_parquet({Database.Quoted(moved)}, hive_partitioning = false)", $"divided-{index}", groupRows);
+            .Copy($"FROM read_parquet({SqlText.Quoted(moved)}, hive_partitioning = false)", $"divided-{index}", groupRows);
         Disk.Delete(moved);
         return pieces.ConvertAll(piece => piece with { Partition = file.Partition });
     }
@@ -95,7 +95,7 @@ internal sealed class TableFileWriter(
 
         // Partitions get no folders here, because Windows forbids some of the names that DuckDB would give them.
         var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys}), HIVE_FILE_PATTERN false" : $"FILE_SIZE_BYTES {fileBytes}";
-        command.CommandText = $"COPY ({query}) TO {Database.Quoted(target)} "
+        command.CommandText = $"COPY ({query}) TO {SqlText.Quoted(target)} "
             + $"(FORMAT parquet, {layout}, ROW_GROUP_SIZE {groupRows}, FILENAME_PATTERN '{{uuid}}', "
             + "WRITE_BLOOM_FILTER false, RETURN_STATS)";
         return WrittenStatistics.Read(database, command, columns, target)

@@ -37,7 +37,7 @@ internal static partial class WrittenStatistics
 
     /// <summary>Nested columns and partition columns have no statistics.</summary>
     private static Dictionary<string, string> Of(TargetColumn column, Dictionary<string, Dictionary<string, string>> statistics) =>
-        statistics.GetValueOrDefault(Database.Identifier(column.Name)) ?? [];
+        statistics.GetValueOrDefault(SqlText.Identifier(column.Name)) ?? [];
 
     /// <summary>DuckDB reports no bounds for a file in which one row group has only nulls.</summary>
     private static bool NeedsFooter(TargetColumn column, Dictionary<string, string> statistics) =>
@@ -51,7 +51,7 @@ internal static partial class WrittenStatistics
         var byType = columns.GroupBy(column => column.Type, column => column.Name).Select(names => $"""
             SELECT file_name, path_in_schema, min(TRY_CAST(stats_min_value AS {names.Key}))::VARCHAR AS low,
                 max(TRY_CAST(stats_max_value AS {names.Key}))::VARCHAR AS high
-            FROM parquet_metadata({Database.Quoted(Path.Combine(folder, "**", "*.parquet"))})
+            FROM parquet_metadata({SqlText.Quoted(Path.Combine(folder, "**", "*.parquet"))})
             WHERE path_in_schema IN {Database.List(names)} AND stats_null_count IS DISTINCT FROM num_values
             GROUP BY ALL HAVING count(stats_min_value || stats_max_value) = count(*) AND low || high IS NOT NULL
             """);

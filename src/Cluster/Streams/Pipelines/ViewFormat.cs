@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cluster.Data.Pipelines;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -22,7 +23,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         _options.MakeReadOnly();
         _isRow = IsRow(_options);
         var columns = _options.GetTypeInfo(_isRow ? typeof(T) : typeof(Cell)).Properties.Where(property => property.Get is not null);
-        var types = columns.Select(column => $"{Quoted(column.Name, "'")}: {Quoted(SqlTypeOf(column.PropertyType, 0), "'")}");
+        var types = columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(SqlTypeOf(column.PropertyType, 0))}");
         Columns = $"{{{string.Join(", ", types)}}}";
     }
 
@@ -53,8 +54,6 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
 
     private static bool IsRow(JsonSerializerOptions options) => options.GetTypeInfo(typeof(T)).Kind == JsonTypeInfoKind.Object;
 
-    private static string Quoted(string text, string mark) => mark + text.Replace(mark, mark + mark, StringComparison.Ordinal) + mark;
-
     private string SqlTypeOf(Type type, int depth) => Type.GetTypeCode(type) switch
     {
         _ when Nullable.GetUnderlyingType(type) is { } value => SqlTypeOf(value, depth),
@@ -76,7 +75,8 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
             { Kind: JsonTypeInfoKind.Object, Properties.Count: > 0 } record when depth < MaxDepth =>
                 "STRUCT("
                     + string.Join(
-                        ", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}"))
+                        ", ",
+                        record.Properties.Select(field => $"{SqlText.Identifier(field.Name)} {SqlTypeOf(field.PropertyType, depth + 1)}"))
                     + ")",
             _ => "JSON",
         },
