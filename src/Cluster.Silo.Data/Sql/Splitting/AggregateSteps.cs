@@ -15,12 +15,9 @@ internal sealed class AggregateSteps
     private readonly bool _givesValues;
     private readonly JsonObject _root;
     private readonly ColumnNames _names;
-    private readonly List<JsonObject> _groups = [];
-    private readonly List<string> _groupKeys = [];
-    private readonly List<JsonObject> _distinct = [];
-    private readonly List<string> _distinctKeys = [];
-    private readonly List<JsonObject> _partials = [];
-    private readonly List<string> _partialKeys = [];
+    private readonly OrderedDictionary<string, JsonObject> _groups = [];
+    private readonly OrderedDictionary<string, JsonObject> _distinct = [];
+    private readonly OrderedDictionary<string, JsonObject> _partials = [];
     private readonly List<int> _places = [];
     private readonly HashSet<int> _openAliases = [];
     private string? _obstacle;
@@ -97,7 +94,7 @@ internal sealed class AggregateSteps
             return null;
 
         FindGroups();
-        return _obstacle is null && _root["group_sets"] is not JsonArray { Count: > 1 } ? _groups : null;
+        return _obstacle is null && _root["group_sets"] is not JsonArray { Count: > 1 } ? [.. _groups.Values] : null;
     }
 
     private static string Group(int index) => string.Create(CultureInfo.InvariantCulture, $"cluster group {index}");
@@ -116,13 +113,8 @@ internal sealed class AggregateSteps
                 if (group.Nodes().Any(node => node.Class() is "SUBQUERY" or "STAR" || node.Text("function_name") == "unnest"))
                     _obstacle ??= "it groups by a subquery or by what unnest gives";
 
-                if (!_groupKeys.Contains(_names.Key(group)))
-                {
-                    _groups.Add(group);
-                    _groupKeys.Add(_names.Key(group));
-                }
-
-                _places.Add(_groupKeys.IndexOf(_names.Key(group)));
+                _groups.TryAdd(_names.Key(group), group, out var place);
+                _places.Add(place);
             }
             else if (!all)
             {
@@ -159,9 +151,9 @@ internal sealed class AggregateSteps
         part["qualify"] = null;
         part["select_list"] = new JsonArray(
         [
-            .. _groups.Select((group, i) => group.Named(Group(i))),
-            .. _distinct.Select((value, i) => value.Named(Distinct(i))),
-            .. _partials.Select((partial, i) => partial.Named(Partial(i))),
+            .. _groups.Values.Select((group, i) => group.Named(Group(i))),
+            .. _distinct.Values.Select((value, i) => value.Named(Distinct(i))),
+            .. _partials.Values.Select((partial, i) => partial.Named(Partial(i))),
         ]);
         part.GroupByFirst(_givesValues ? 0 : _groups.Count + _distinct.Count);
         return part;
@@ -230,7 +222,7 @@ internal sealed class AggregateSteps
             return Refuse($"{name} names a column of a table and another one of the result");
         }
 
-        if (_groupKeys.IndexOf(_names.Key(expression)) is >= 0 and var group)
+        if (_groups.IndexOf(_names.Key(expression)) is >= 0 and var group)
             return Tree.Column(Group(group));
 
         switch (expression.Class())
@@ -318,14 +310,7 @@ internal sealed class AggregateSteps
     /// <summary>The same aggregate over the values that the parts have found.</summary>
     private JsonObject OfDistinct(JsonObject call, JsonObject value)
     {
-        var index = _distinctKeys.IndexOf(_names.Key(value));
-        if (index < 0)
-        {
-            index = _distinct.Count;
-            _distinct.Add(value);
-            _distinctKeys.Add(_names.Key(value));
-        }
-
+        _distinct.TryAdd(_names.Key(value), value, out var index);
         var merged = call.DeepClone().AsObject();
         merged["children"] = new JsonArray(Tree.Column(Distinct(index)));
         merged["filter"] = null;
@@ -362,15 +347,7 @@ internal sealed class AggregateSteps
 
     private JsonObject Add(JsonObject partial)
     {
-        var key = _names.Key(partial);
-        var index = _partialKeys.IndexOf(key);
-        if (index < 0)
-        {
-            index = _partials.Count;
-            _partials.Add(partial);
-            _partialKeys.Add(key);
-        }
-
+        _partials.TryAdd(_names.Key(partial), partial, out var index);
         return Tree.Column(Partial(index));
     }
 

@@ -17,8 +17,7 @@ internal sealed class WindowSteps
     private readonly JsonObject _root;
     private readonly ColumnNames _names;
     private readonly List<JsonObject> _windows;
-    private readonly List<JsonObject> _values = [];
-    private readonly List<string> _valueKeys = [];
+    private readonly OrderedDictionary<string, JsonObject> _values = [];
     private string? _obstacle;
 
     public WindowSteps(QueryAnalysis query)
@@ -87,7 +86,7 @@ internal sealed class WindowSteps
     private JsonObject Part()
     {
         var part = _root.DeepClone().AsObject();
-        part["select_list"] = new JsonArray([.. _values.Select((value, i) => value.Named(Value(i)))]);
+        part["select_list"] = new JsonArray([.. _values.Values.Select((value, i) => value.Named(Value(i)))]);
         part["modifiers"] = new JsonArray();
         part["qualify"] = null;
         return part;
@@ -163,15 +162,7 @@ internal sealed class WindowSteps
 
     private JsonObject Add(JsonObject value)
     {
-        var key = _names.Key(value);
-        var index = _valueKeys.IndexOf(key);
-        if (index < 0)
-        {
-            index = _values.Count;
-            _values.Add(value);
-            _valueKeys.Add(key);
-        }
-
+        _values.TryAdd(_names.Key(value), value, out var index);
         return Tree.Column(Value(index));
     }
 
