@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.AspireHosting;
 using Cluster.LocalHosting.Arguments;
 using Cluster.LocalHosting.Control;
+using Cluster.LocalHosting.Logs;
 using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Terminal;
 using Microsoft.Extensions.Configuration;
@@ -46,7 +47,8 @@ public static class ClusterApplication
 
         // Aspire logs to logs/apphost.log, which keeps the console readable.
         builder.Services.AddLogging(logging => logging
-            .AddProvider(new LogStoreLoggerProvider(run.Logs))
+            .AddProvider(new CallbackLoggerProvider(LogLevel.Information, (level, _, message, exception) =>
+                run.Logs.Append(LogStore.AppHost, level >= LogLevel.Warning, exception is null ? message : $"{message}: {exception}")))
             .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Error)
             .AddFilter<ConsoleLoggerProvider>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None)
             .AddFilter<ConsoleLoggerProvider>("Aspire.Hosting.Dcp", LogLevel.None)); // The resource's state already shows these errors.

@@ -1,9 +1,7 @@
 namespace Cluster.AspireHosting;
 
 /// <summary>The settings that external programs need to join the cluster, derived from a silo's environment.</summary>
-/// <param name="ForClients">Configuration without the password of the grains' storage.</param>
-/// <param name="ForSilos">Configuration keys.</param>
-internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<string, string?> ForSilos)
+internal static class ClusterSettings
 {
     private static readonly string[] Shared =
     [
@@ -14,24 +12,9 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
     /// <summary>The variables that differ for each silo.</summary>
     private static readonly string[] Own = ["Orleans__Name", "Orleans__Endpoints__SiloPort", "Orleans__Endpoints__GatewayPort"];
 
-    public static async Task<ClusterSettings> OfAsync(
-        IResource silo, DistributedApplicationExecutionContext execution, CancellationToken cancellationToken)
-    {
-        var variables = await VariablesOfAsync(silo, execution, IsShared, cancellationToken);
-        var settings = variables.ToDictionary(one => one.Key.Replace("__", ":", StringComparison.Ordinal), one => one.Value);
-        var membership = settings["Orleans:Clustering:ServiceKey"]!;
-        var client = new
-        {
-            Orleans = new
-            {
-                ClusterId = settings["Orleans:ClusterId"],
-                ServiceId = settings["Orleans:ServiceId"],
-                Clustering = new { ProviderType = settings["Orleans:Clustering:ProviderType"], ServiceKey = membership },
-            },
-            ConnectionStrings = new Dictionary<string, string?> { [membership] = settings[$"ConnectionStrings:{membership}"] },
-        };
-        return new ClusterSettings(client, settings);
-    }
+    public static Task<Dictionary<string, string?>> OfAsync(
+        IResource silo, DistributedApplicationExecutionContext execution, CancellationToken cancellationToken) =>
+        VariablesOfAsync(silo, execution, IsShared, cancellationToken);
 
     /// <summary>Evaluates only the selected variables of a resource. Others may have no value until it starts.</summary>
     public static async Task<Dictionary<string, string?>> VariablesOfAsync(

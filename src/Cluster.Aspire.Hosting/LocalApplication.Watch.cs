@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cluster.LocalHosting.Control;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
@@ -42,9 +41,9 @@ internal sealed partial class LocalApplication
         }
 
         if (resource.Status != before && IsInUse(resource))
-            _board.Publish(resource.Status);
+            Board.Publish(resource.Status);
         else if (resource.Status != before)
-            _board.NotifyChanged();
+            Board.NotifyChanged();
     }
 
     private async Task RestartAsync(ShownResource resource, TimeSpan pause, CancellationToken stoppingToken)

@@ -1,13 +1,12 @@
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Logs;
-using Cluster.LocalHosting.Supervision;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
 
 /// <summary>Adapts Aspire's services for the control API, the CLI and the console.</summary>
-internal sealed partial class LocalApplication : IControlledApplication
+internal sealed partial class LocalApplication : ControlledApplication
 {
     private const string AspireDashboard = "aspire-dashboard";
 
@@ -19,8 +18,6 @@ internal sealed partial class LocalApplication : IControlledApplication
     private readonly ILogger<LocalApplication> _logger;
     private readonly IReadOnlyList<ShownResource> _resources;
     private readonly IReadOnlyList<SiloGroup> _groups;
-    private readonly StatusBoard _board = new();
-    private readonly TaskCompletionSource _shutdown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public LocalApplication(
         LocalRun run,
@@ -45,55 +42,29 @@ internal sealed partial class LocalApplication : IControlledApplication
         ];
     }
 
-    public event Action<ResourceStatus>? StatusChanged
-    {
-        add => _board.StatusChanged += value;
-        remove => _board.StatusChanged -= value;
-    }
+    public override DateTimeOffset StartedAt => _run.StartedAt;
 
-    public DateTimeOffset StartedAt => _run.StartedAt;
+    public override string DataFolderPath => _run.Folder.FolderPath;
 
-    public string DataFolderPath => _run.Folder.FolderPath;
-
-    public LogStore Logs => _run.Logs;
+    public override LogStore Logs => _run.Logs;
 
     /// <summary>The URL of Aspire's dashboard, with its sign-in token. Null until it is running.</summary>
     public string? AspireDashboardUrl { get; private set; }
 
-    public IReadOnlyList<ResourceStatus> Statuses => [.. _resources.Where(IsInUse).Select(resource => resource.Status)];
+    public override IReadOnlyList<ResourceStatus> Statuses => [.. _resources.Where(IsInUse).Select(resource => resource.Status)];
 
-    public IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
+    public override IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
     [
         .. Statuses.Where(status => status.Name == "dashboard")
             .SelectMany(status => status.Endpoints, (_, address) => ("Dashboard", address)),
         .. AspireDashboardUrl is { } url ? [("Aspire", url)] : Array.Empty<(string, string)>(),
     ];
 
-    /// <summary>Completes when a shutdown is requested.</summary>
-    public Task ShutdownRequested => _shutdown.Task;
+    protected override bool IsStopping => _lifetime.ApplicationStopping.IsCancellationRequested;
 
-    public Task Changed => _board.Changed;
+    public override bool IsProgram(string name) => Find(name) is { IsProgram: true };
 
-    public void NotifyChanged() => _board.NotifyChanged();
-
-    public bool IsProgram(string name) => _resources.Any(resource => resource.Name == name && resource.IsProgram);
-
-    public Task StartResourceAsync(string name)
-    {
-        ThrowIfStopping();
-        return Task.WhenAll(Named(name).Select(resource => StartAsync(resource.Resource, _lifetime.ApplicationStopping)));
-    }
-
-    public Task StopResourceAsync(string name) =>
-        Task.WhenAll(Named(name).Select(resource => StopAsync(resource.Resource, CancellationToken.None)));
-
-    public async Task RestartResourceAsync(string name)
-    {
-        await StopResourceAsync(name);
-        await StartResourceAsync(name);
-    }
-
-    public void Scale(string group, int count)
+    public override void Scale(string group, int count)
     {
         ThrowIfStopping();
         if (_groups.FirstOrDefault(silos => silos.Name == group) is not { } scalable)
@@ -107,17 +78,6 @@ internal sealed partial class LocalApplication : IControlledApplication
             throw new RequestRefusedException(400, reason);
 
         _ = scalable.ScaleAsync(count, this, _lifetime.ApplicationStopping);
-    }
-
-    public void RequestShutdown() => _shutdown.TrySetResult();
-
-    public Func<string, bool> NamesOf(string name)
-    {
-        if (name == LogStore.AppHost)
-            return logged => logged == name;
-
-        var isGroup = Named(name)[0].Name != name;
-        return logged => isGroup ? _resources.Any(resource => resource.Name == logged && resource.Shown.Group == name) : logged == name;
     }
 
     /// <summary>Starts a resource unless it is already running.</summary>
@@ -145,7 +105,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         }
         else if (shown.CancelRestart())
         {
-            _board.Publish(shown.Status);
+            Board.Publish(shown.Status);
         }
     }
 
@@ -163,26 +123,18 @@ internal sealed partial class LocalApplication : IControlledApplication
         }
     }
 
+    protected override Task StartOneAsync(string name) => StartAsync(Find(name)!.Resource, _lifetime.ApplicationStopping);
+
+    protected override Task StopOneAsync(string name) => StopAsync(Find(name)!.Resource, CancellationToken.None);
+
+    protected override bool IsInGroup(string name, string group) => Find(name)?.Shown.Group == group;
+
+    private ShownResource? Find(string name) => _resources.FirstOrDefault(resource => resource.Name == name);
+
     /// <summary>Spare silos do not count until they start.</summary>
     private bool IsInUse(ShownResource resource) =>
         _groups.FirstOrDefault(group => group.Name == resource.Shown.Group) is not { } group || group.IsWanted(resource.Name)
             || !resource.IsDown;
-
-    private List<ShownResource> Named(string name)
-    {
-        var known = _resources.Where(IsInUse).ToList();
-        var named = known.FindAll(resource => resource.Name == name || resource.Shown.Group == name);
-        return named.Count > 0
-            ? named
-            : throw new RequestRefusedException(
-                404, $"There is no resource '{name}'. There are: {string.Join(", ", known.Select(resource => resource.Name))}.");
-    }
-
-    private void ThrowIfStopping()
-    {
-        if (_shutdown.Task.IsCompleted || _lifetime.ApplicationStopping.IsCancellationRequested)
-            throw new RequestRefusedException(409, "The AppHost is stopping. Start it again first.");
-    }
 
     [LoggerMessage(LogLevel.Error, "{Resource} could not be started: {Reason}")]
     private partial void LogNotStarted(string resource, string? reason);

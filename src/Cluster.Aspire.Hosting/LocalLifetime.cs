@@ -1,6 +1,5 @@
 using Cluster.LocalHosting.Arguments;
 using Cluster.LocalHosting.Control;
-using Cluster.LocalHosting.Engine;
 using Cluster.LocalHosting.Terminal;
 using Microsoft.Extensions.Hosting;
 
@@ -41,7 +40,7 @@ internal sealed class LocalLifetime(
 
         _ = StopWhenAskedAsync();
         _watch = application.WatchAsync(_stop.Token);
-        await run.Folder.PublishAsync(run.Control, null, null, cancellationToken);
+        await run.Folder.PublishAsync(run.Control, null, cancellationToken);
         _ = PublishClusterAsync(run.Control);
     }
 
@@ -150,9 +149,6 @@ internal sealed class LocalLifetime(
     private async Task PublishClusterAsync(ControlInfo control)
     {
         if (Silos.FirstOrDefault() is { } silo)
-        {
-            var settings = await ClusterSettings.OfAsync(silo, execution, _stop.Token);
-            await run.Folder.PublishAsync(control, settings.ForClients, settings.ForSilos, _stop.Token);
-        }
+            await run.Folder.PublishAsync(control, await ClusterSettings.OfAsync(silo, execution, _stop.Token), _stop.Token);
     }
 }

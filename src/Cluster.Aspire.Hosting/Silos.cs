@@ -48,7 +48,7 @@ internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(Gro
         await Task.WhenAll(count > before
             ? Silos[before..count].Select(silo => application.StartAsync(silo, cancellationToken))
             : Silos[count..before].Select(silo => application.StopAsync(silo, cancellationToken)));
-        application.NotifyChanged();
+        application.Board.NotifyChanged();
     }
 }
 

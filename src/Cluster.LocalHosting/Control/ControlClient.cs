@@ -71,12 +71,8 @@ public sealed class ControlClient : IDisposable
         SendAsync<IReadOnlyList<ResourceStatus>>(HttpMethod.Get, "api/resources", null, cancellationToken);
 
     /// <summary>Streams all resources now and after each change, until the AppHost exits or the caller cancels.</summary>
-    public async IAsyncEnumerable<IReadOnlyList<ResourceStatus>> WatchAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        await foreach (var line in StreamAsync<IReadOnlyList<ResourceStatus>>("api/resources/watch", cancellationToken))
-            yield return line;
-    }
+    public IAsyncEnumerable<IReadOnlyList<ResourceStatus>> WatchAsync(CancellationToken cancellationToken = default) =>
+        StreamAsync<IReadOnlyList<ResourceStatus>>("api/resources/watch", cancellationToken);
 
     /// <summary>Streams the last lines of a resource's or group's log, and then new lines if <paramref name="follow"/> is set.</summary>
     public IAsyncEnumerable<LogLine> GetLogsAsync(

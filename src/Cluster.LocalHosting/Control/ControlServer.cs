@@ -16,13 +16,13 @@ internal sealed class ControlServer : IAsyncDisposable
 {
     private const int MaxLines = 2_000;
 
-    private readonly IControlledApplication _application;
+    private readonly ControlledApplication _application;
     private readonly string _token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));
     private readonly byte[] _authorization;
     private readonly WebApplication _server;
     private readonly CancellationTokenSource _stopping = new();
 
-    public ControlServer(IControlledApplication application)
+    public ControlServer(ControlledApplication application)
     {
         _application = application;
         _authorization = Encoding.UTF8.GetBytes($"Bearer {_token}");
@@ -121,7 +121,7 @@ internal sealed class ControlServer : IAsyncDisposable
     {
         while (true)
         {
-            var changed = _application.Changed;
+            var changed = _application.Board.Changed;
             yield return _application.Statuses;
             await changed.WaitAsync(cancellationToken);
         }

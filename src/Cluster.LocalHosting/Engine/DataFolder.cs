@@ -52,15 +52,17 @@ internal sealed class DataFolder : IDisposable
     }
 
     /// <summary>
-    /// Writes the files that other processes read to reach the AppHost, or to join its cluster as a client or a silo. The client and silo
-    /// configurations are null until they are known.
+    /// Writes the files that other processes read to reach the AppHost, or to join its cluster as a client or a silo. A silo's variables
+    /// are null until they are known.
     /// </summary>
-    public async Task PublishAsync(ControlInfo control, object? client, object? silo, CancellationToken cancellationToken)
+    public async Task PublishAsync(
+        ControlInfo control, IEnumerable<KeyValuePair<string, string?>>? siloVariables, CancellationToken cancellationToken)
     {
-        foreach (var (file, keys) in ((string, object?)[])[(SiloFile, silo), (ClientFile, client)])
+        if (siloVariables is not null)
         {
-            if (keys is not null)
-                await OwnerOnlyFile.WriteAsync(file, JsonSerializer.Serialize(keys), cancellationToken);
+            var silo = siloVariables.ToDictionary(one => one.Key.Replace("__", ":", StringComparison.Ordinal), one => one.Value);
+            await OwnerOnlyFile.WriteAsync(SiloFile, JsonSerializer.Serialize(silo), cancellationToken);
+            await OwnerOnlyFile.WriteAsync(ClientFile, JsonSerializer.Serialize(ForClients(silo)), cancellationToken);
         }
 
         await OwnerOnlyFile.WriteAsync(ControlFile, JsonSerializer.Serialize(control, JsonSerializerOptions.Web), cancellationToken);
@@ -73,6 +75,22 @@ internal sealed class DataFolder : IDisposable
         Disk.Delete(Run.FilePath);
         DeleteFilesOfTheRun();
         _lock.Dispose();
+    }
+
+    /// <summary>Selects a client's configuration from a silo's, without the password of the grains' storage.</summary>
+    private static object ForClients(Dictionary<string, string?> silo)
+    {
+        var membership = silo["Orleans:Clustering:ServiceKey"]!;
+        return new
+        {
+            Orleans = new
+            {
+                ClusterId = silo["Orleans:ClusterId"],
+                ServiceId = silo["Orleans:ServiceId"],
+                Clustering = new { ProviderType = silo["Orleans:Clustering:ProviderType"], ServiceKey = membership },
+            },
+            ConnectionStrings = new Dictionary<string, string?> { [membership] = silo[$"ConnectionStrings:{membership}"] },
+        };
     }
 
     /// <summary>The OS releases the lock however its holder exits. The file itself remains.</summary>

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.LocalHosting.Engine;
 
 /// <summary>Runs a cluster as local processes: storage, silos, a dashboard and a tour.</summary>
-internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
+internal sealed class LocalEngine : ControlledApplication, IAsyncDisposable
 {
     private const string Silo = "silo";
     private const string Dashboard = "dashboard";
@@ -21,10 +21,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     private readonly IConfiguration _configuration;
     private readonly DataFolder _folder;
     private readonly Guardian _guardian;
-    private readonly StatusBoard _board = new();
     private readonly SupervisionContext _context;
     private readonly CancellationTokenSource _kill = new();
-    private readonly TaskCompletionSource _shutdown = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PortAllocator _ports = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
     private readonly SemaphoreSlim _scaling = new(1, 1);
@@ -46,13 +44,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         _folder = DataFolder.Open(options.DataFolder);
         _guardian = new Guardian(_folder.Run);
         Logs = new LogStore(_folder.Logs, time);
-        _context = new SupervisionContext(new ProcessLauncher(_folder.Run), Logs, _board, time, _kill.Token);
-    }
-
-    public event Action<ResourceStatus>? StatusChanged
-    {
-        add => _board.StatusChanged += value;
-        remove => _board.StatusChanged -= value;
+        _context = new SupervisionContext(new ProcessLauncher(_folder.Run), Logs, Board, time, _kill.Token);
     }
 
     /// <summary>A stage starts when all earlier stages are running. Stages stop in reverse order.</summary>
@@ -65,24 +57,21 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         Tour,
     }
 
-    public DateTimeOffset StartedAt { get; }
+    public override DateTimeOffset StartedAt { get; }
 
-    public string DataFolderPath => _folder.FolderPath;
+    public override string DataFolderPath => _folder.FolderPath;
 
-    public LogStore Logs { get; }
+    public override LogStore Logs { get; }
 
-    public Task Changed => _board.Changed;
+    public override IReadOnlyList<ResourceStatus> Statuses => [.. Supervisors.Select(s => s.Status)];
 
-    public IReadOnlyList<ResourceStatus> Statuses => [.. Supervisors.Select(s => s.Status)];
-
-    public IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
+    public override IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
         [("Dashboard", Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0])];
-
-    /// <summary>Completes when a shutdown is requested through the control API.</summary>
-    public Task ShutdownRequested => _shutdown.Task;
 
     /// <summary>How to reach the control API; null until the engine is prepared.</summary>
     public ControlInfo? Control { get; private set; }
+
+    protected override bool IsStopping => _isStopping;
 
     private IReadOnlyList<Supervisor> Supervisors
     {
@@ -137,7 +126,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         if (!_configuration.GetValue("no-tour", false))
             Add(Stage.Tour, Tour, new ClusterProgram(_programs.Tour, null, () => _topology.TourVariables(dashboard.Endpoints[0]), _http));
 
-        await _folder.PublishAsync(Control, _topology.ClientConfiguration, _topology.SiloConfiguration, cancellationToken);
+        await _folder.PublishAsync(Control, _topology.MemberVariables()!, cancellationToken);
         Log($"Started; control API at {Control.Url}, data in {Control.DataFolder}");
     }
 
@@ -170,33 +159,12 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     /// <summary>Kills stopping processes instead of waiting for them. Called on a second Ctrl+C.</summary>
     public void ForceStop() => _kill.Cancel();
 
-    public bool IsProgram(string name) => name == Tour;
+    public override bool IsProgram(string name) => name == Tour;
 
-    public void RequestShutdown() => _shutdown.TrySetResult();
-
-    public Task StartResourceAsync(string name)
+    public override void Scale(string group, int count)
     {
         ThrowIfStopping();
-        return Task.WhenAll(Named(name).Select(s => s.StartAsync()));
-    }
-
-    public Task StopResourceAsync(string name) => Task.WhenAll(Named(name).Select(s => s.StopAsync()));
-
-    public async Task RestartResourceAsync(string name)
-    {
-        ThrowIfStopping();
-        await StopResourceAsync(name);
-        await StartResourceAsync(name);
-    }
-
-    public Func<string, bool> NamesOf(string name) => name == LogStore.AppHost || Named(name)[0].Status.Name == name
-        ? logged => logged == name
-        : logged => Supervisors.Any(s => s.Status.Name == logged && s.Status.Group == name);
-
-    public void Scale(string group, int count)
-    {
-        ThrowIfStopping();
-        if (Named(group)[0].Status is not { Group: Silo } silo || silo.Name == group)
+        if (Named(group)[0] is not { Group: Silo } silo || silo.Name == group)
             throw new RequestRefusedException(400, $"'{group}' has no replicas. These groups have: {Silo}.");
 
         _silos = count is >= 1 and <= MaxSilos
@@ -204,6 +172,15 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
             : throw new RequestRefusedException(400, $"'{group}' cannot have {count} replicas. Use 1 to {MaxSilos}.");
         _ = ScaleAsync();
     }
+
+    protected override Task StartOneAsync(string name) => Find(name)?.StartAsync() ?? Task.CompletedTask;
+
+    protected override Task StopOneAsync(string name) => Find(name)?.StopAsync() ?? Task.CompletedTask;
+
+    protected override bool IsInGroup(string name, string group) => Find(name)?.Status.Group == group;
+
+    /// <summary>Returns null for a silo that has been removed.</summary>
+    private Supervisor? Find(string name) => Supervisors.FirstOrDefault(s => s.Status.Name == name);
 
     /// <summary>Starts missing silos immediately. Surplus silos, those with the highest numbers, drain and are then removed.</summary>
     private async Task ScaleAsync()
@@ -237,7 +214,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         lock (_lock)
             _resources.RemoveAll(r => r.Supervisor == silo);
 
-        _board.NotifyChanged();
+        Board.NotifyChanged();
     }
 
     private Supervisor AddSilo(int number)
@@ -270,18 +247,6 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
                 ? null
                 : $"waits for {awaited.Name}{(awaited.State == ResourceState.FailedToStart ? ", which could not be started" : "")}";
         }
-    }
-
-    private List<Supervisor> Named(string name) =>
-        Supervisors.Where(s => s.Status.Name == name || s.Status.Group == name).ToList() is { Count: > 0 } named
-            ? named
-            : throw new RequestRefusedException(
-                404, $"There is no resource '{name}'. There are: {string.Join(", ", Statuses.Select(s => s.Name))}.");
-
-    private void ThrowIfStopping()
-    {
-        if (_isStopping || _shutdown.Task.IsCompleted)
-            throw new RequestRefusedException(409, "The AppHost is stopping. Start it again first.");
     }
 
     private void Log(string text, bool isProblem = false) => Logs.Append(LogStore.AppHost, isProblem, text);

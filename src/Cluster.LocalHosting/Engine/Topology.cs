@@ -32,16 +32,19 @@ internal sealed class Topology(
     /// </summary>
     private readonly string _clusterId = $"cluster-{Guid.NewGuid():N}";
 
-    /// <summary>The configuration for an external client.</summary>
-    public object ClientConfiguration => new
+    /// <summary>The variables that every silo needs, in any host, including storage and shared code. Excludes its name and ports.</summary>
+    public Dictionary<string, string> MemberVariables() => new(ClientVariables().Concat(sagas))
     {
-        Orleans = new { ClusterId = _clusterId, ServiceId, Clustering = new { membership.ProviderType, ServiceKey = "redis" } },
-        ConnectionStrings = new { redis = membership.ConnectionString },
+        ["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1",
+        ["Orleans__Reminders__ProviderType"] = membership.ProviderType,
+        ["Orleans__Reminders__ServiceKey"] = "redis",
+        ["Orleans__GrainStorage__Default__ProviderType"] = grains.ProviderType,
+        ["Orleans__GrainStorage__Default__ServiceKey"] = "grains",
+        ["ConnectionStrings__grains"] = grains.ConnectionString,
+        ["Cluster__Data__JobAssemblies"] = Path.Combine(control.DataFolder, "jobs"),
+        ["Cluster__Files__MainFolder"] = Path.Combine(control.DataFolder, "files"),
+        ["CLUSTER_DATA"] = control.DataFolder,
     };
-
-    /// <summary>The configuration for an external silo. It contains the storage password, so clients do not read it.</summary>
-    public IReadOnlyDictionary<string, string> SiloConfiguration =>
-        MemberVariables().ToDictionary(variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), variable => variable.Value);
 
     public Dictionary<string, string> SiloVariables(string name, int port, int siloPort, int gatewayPort)
     {
@@ -105,19 +108,5 @@ internal sealed class Topology(
         ["Orleans__Clustering__ProviderType"] = membership.ProviderType,
         ["Orleans__Clustering__ServiceKey"] = "redis",
         ["ConnectionStrings__redis"] = membership.ConnectionString,
-    };
-
-    /// <summary>The variables that every silo needs, in any host, including storage and shared code. Excludes its name and ports.</summary>
-    private Dictionary<string, string> MemberVariables() => new(ClientVariables().Concat(sagas))
-    {
-        ["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1",
-        ["Orleans__Reminders__ProviderType"] = membership.ProviderType,
-        ["Orleans__Reminders__ServiceKey"] = "redis",
-        ["Orleans__GrainStorage__Default__ProviderType"] = grains.ProviderType,
-        ["Orleans__GrainStorage__Default__ServiceKey"] = "grains",
-        ["ConnectionStrings__grains"] = grains.ConnectionString,
-        ["Cluster__Data__JobAssemblies"] = Path.Combine(control.DataFolder, "jobs"),
-        ["Cluster__Files__MainFolder"] = Path.Combine(control.DataFolder, "files"),
-        ["CLUSTER_DATA"] = control.DataFolder,
     };
 }

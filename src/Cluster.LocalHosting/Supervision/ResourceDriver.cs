@@ -36,7 +36,5 @@ internal sealed record HealthReport(bool IsHealthy, string? Reason)
 {
     public static HealthReport Healthy { get; } = new(true, null);
 
-    public static HealthReport Degraded(string reason) => new(true, reason);
-
     public static HealthReport Unhealthy(string reason) => new(false, reason);
 }

@@ -7,7 +7,7 @@ internal sealed class StatusBoard
 {
     private TaskCompletionSource _changed = NewSource();
 
-    /// <summary>Raised on the thread that changes a status.</summary>
+    /// <summary>Raised on the thread that changes a status. Handlers must not block.</summary>
     public event Action<ResourceStatus>? StatusChanged;
 
     /// <summary>Completes at the next change. Get this task before reading the state, so that no change is missed.</summary>

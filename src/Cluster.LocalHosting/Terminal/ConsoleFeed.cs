@@ -8,7 +8,7 @@ namespace Cluster.LocalHosting.Terminal;
 /// </summary>
 internal sealed class ConsoleFeed : IAsyncDisposable
 {
-    private readonly IControlledApplication _application;
+    private readonly ControlledApplication _application;
     private readonly AppHostConsole _console;
     private readonly Func<string, bool> _isAsked;
     private readonly TimeProvider _time;
@@ -20,7 +20,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     /// <param name="logs">The resource or group whose log is shown too, <c>all</c>, or null.</param>
     /// <param name="time">Measures the startup time.</param>
     /// <exception cref="RequestRefusedException">There is no resource of that name.</exception>
-    public ConsoleFeed(IControlledApplication application, AppHostConsole console, string? logs, TimeProvider time)
+    public ConsoleFeed(ControlledApplication application, AppHostConsole console, string? logs, TimeProvider time)
     {
         _application = application;
         _console = console;
@@ -31,7 +31,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
             "all" => _ => true,
             _ => application.NamesOf(logs),
         };
-        application.StatusChanged += console.Show;
+        application.Board.StatusChanged += console.Show;
         application.Logs.Appended += Show;
         _ready = AnnounceReadyAsync();
     }
@@ -54,7 +54,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await CancelAnnouncementAsync();
-        _application.StatusChanged -= _console.Show;
+        _application.Board.StatusChanged -= _console.Show;
         _application.Logs.Appended -= Show;
         _stop.Dispose();
     }
@@ -98,7 +98,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     {
         while (true)
         {
-            var changed = _application.Changed;
+            var changed = _application.Board.Changed;
             var statuses = _application.Statuses;
             var hasFailed = statuses.Any(s => s.State == ResourceState.FailedToStart);
             bool IsStuck(ResourceStatus status) => hasFailed && status.State == ResourceState.Waiting;

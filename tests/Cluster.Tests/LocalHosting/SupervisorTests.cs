@@ -83,7 +83,7 @@ public sealed class SupervisorTests : IAsyncDisposable
 
         driver.Health = HealthReport.Unhealthy("no quorum");
         await StateAsync(supervisor, ResourceState.Unhealthy, "no quorum");
-        driver.Health = HealthReport.Degraded("redis is unreachable");
+        driver.Health = new HealthReport(IsHealthy: true, "redis is unreachable");
 
         await StateAsync(supervisor, ResourceState.Running, "redis is unreachable");
         Assert.Equal(0, supervisor.Status.Restarts);
