@@ -50,6 +50,13 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
             Terminal.Error.WriteLine(text);
     }
 
+    /// <summary>Writes each warning as a note. With <c>--json</c>, the command's document has them.</summary>
+    public void WriteWarnings(IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+            WriteNote($"warning: {warning}");
+    }
+
     /// <summary>Writes the command's JSON document. Take <paramref name="type"/> from <see cref="CliJson.Documents"/>.</summary>
     public void WriteDocument<T>(T document, JsonTypeInfo<T> type) =>
         Terminal.Output.WriteLine(JsonSerializer.Serialize(document, type));

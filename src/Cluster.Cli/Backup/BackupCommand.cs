@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Backup;
 using Cluster.Cli.Json;
+using static Cluster.Cli.Plural;
 
 namespace Cluster.Cli.Backup;
 
@@ -85,8 +86,6 @@ internal sealed class BackupCommand : CliCommand
         $"the state of {backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, with {Count(backup.Registers, "register")}, "
         + $"{Count(backup.TransactionalGrains, "transactional grain")}, {Count(backup.Sagas, "saga")} "
         + $"and {Count(backup.GrainStates, "grain state")}";
-
-    public static string Count(long number, string what) => $"{number:N0} {what}{(number == 1 ? "" : "s")}";
 
     private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, bool withTables, CancellationToken token)
     {

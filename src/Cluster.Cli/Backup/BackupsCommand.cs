@@ -89,7 +89,7 @@ internal sealed class BackupsListCommand : CliCommand
             _ => "complete",
         };
         var size = ByteSize.Format(summary.Bytes + summary.Tables.Sum(table => table.Bytes));
-        var tables = BackupCommand.Count(summary.Tables.Count, "table");
+        var tables = Plural.Count(summary.Tables.Count, "table");
         context.WriteLine($"{backup.Path}  {state}  {summary.TakenAt:yyyy-MM-dd HH:mm:ss} UTC  {tables}  {size}");
         foreach (var table in summary.Tables.Where(table => (table.Problem ?? table.Warning) is not null))
             context.WriteLine($"  {table.Name}: {table.Problem ?? table.Warning}");

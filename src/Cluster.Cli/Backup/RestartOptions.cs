@@ -11,13 +11,9 @@ internal sealed class RestartOptions
 
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return without waiting for the silos to restart." };
 
-    private readonly Option<int> _timeout = new("--timeout")
-    {
-        Description = "How long to wait for the restart. On timeout, the exit code is 4 and the restart continues.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = _ => 600,
-        CustomParser = IntegerParser.InRange("--timeout", 1, 86_400),
-    };
+    private readonly IntegerOption _timeout = new(
+        "--timeout", "SECONDS", min: 1, max: 86_400, byDefault: 600,
+        "How long to wait for the restart. On timeout, the exit code is 4 and the restart continues.");
 
     private readonly Option<long> _tokensAbove = new("--tokens-above")
     {

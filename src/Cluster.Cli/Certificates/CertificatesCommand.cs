@@ -22,13 +22,8 @@ internal sealed class CertificatesCommand : CliCommand
         DefaultValueFactory = _ => [SiloName, "client", "dashboard"],
     };
 
-    private readonly Option<int> _days = new("--days")
-    {
-        Description = "How long the certificates are valid, 1 to 3650 days.",
-        HelpName = "N",
-        DefaultValueFactory = _ => DefaultDays,
-        CustomParser = IntegerParser.InRange("--days", 1, 3650),
-    };
+    private readonly IntegerOption _days = new(
+        "--days", "N", min: 1, max: 3650, byDefault: DefaultDays, "How long the certificates are valid, 1 to 3650 days.");
 
     public CertificatesCommand()
         : base("certificates", "Creates an issuer and certificates for silos, clients and the dashboard, and prints the settings to use.")

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Microsoft.Extensions.Configuration;
+using Cluster.LocalHosting.Logs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -42,7 +42,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         services.AddLogging(logging =>
         {
             if (log is not null)
-                logging.AddProvider(new WriterLoggerProvider(log));
+                logging.AddProvider(WarningsTo(TextWriter.Synchronized(log)));
         });
         // This timeout reports unreachable silos. The outer deadline covers a membership store that hangs.
         services.AddCluster(configuration, options => options.ConnectTimeout = timeout);
@@ -61,6 +61,10 @@ internal sealed class ClusterConnection : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _owned?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>Writes the client's warnings and errors, for <c>--verbose</c>.</summary>
+    private static CallbackLoggerProvider WarningsTo(TextWriter log) => new(LogLevel.Warning, (level, category, message, exception) =>
+        log.WriteLine($"{level} {category}: {message}{(exception is null ? "" : Environment.NewLine + exception)}"));
 
     private static TimeSpan TimeoutOf(string? text) =>
         text is null ? DefaultTimeout

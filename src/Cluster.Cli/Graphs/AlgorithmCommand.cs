@@ -22,13 +22,8 @@ internal abstract class AlgorithmCommand<T> : CliCommand
 
     private readonly Option<string?> _to = Column("--to", "where edges end. Default: target, dst, to, or the second without a header.");
 
-    private readonly Option<int> _top = new("--top")
-    {
-        Description = "How many rows to print.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 10,
-        CustomParser = IntegerParser.InRange("--top", 0, 100_000),
-    };
+    private readonly IntegerOption _top = new(
+        "--top", "N", min: 0, max: 100_000, byDefault: 10, "How many rows to print.");
 
     private readonly Option<string?> _out = new("--out", "--output")
     {
@@ -61,16 +56,14 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         var output = InputPaths.ResolveOutput(context.Arguments.GetValue(_out), context.Terminal);
         await using var connection = await context.ConnectAsync(cancellationToken);
         await using var graph = await ReadAsync(context, connection.Client.Graphs, cancellationToken);
-        foreach (var warning in graph.Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(graph.Warnings);
 
         var (query, count) = (Query(graph, context.Arguments), context.Arguments.GetValue(_top));
         var result = await FitProgress.ShowAsync(
             context, progress => query.RunAsync(count, output, context.Arguments.GetValue(_spreadsheet), progress, cancellationToken),
             Name);
         string[] warnings = [.. graph.Warnings, .. result.Warnings];
-        foreach (var warning in result.Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(result.Warnings);
 
         var top = result.Top.Select(entry => new VertexDocument(entry.Key, double.CreateChecked(entry.Value))).ToList();
         if (context.Json)

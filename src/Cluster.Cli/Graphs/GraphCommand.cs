@@ -36,12 +36,8 @@ internal sealed class PageRankCommand : AlgorithmCommand<double>
         },
     };
 
-    private readonly Option<int?> _rounds = new("--rounds")
-    {
-        Description = "The exact number of rounds. Default: until the ranks converge.",
-        HelpName = "N",
-        CustomParser = IntegerParser.OptionalInRange("--rounds", 1, int.MaxValue),
-    };
+    private readonly NullableIntegerOption _rounds = new(
+        "--rounds", "N", min: 1, max: int.MaxValue, "The exact number of rounds. Default: until the ranks converge.");
 
     public PageRankCommand() : base("pagerank", "Ranks the vertices by PageRank.", "VERTEX", "RANK")
     {

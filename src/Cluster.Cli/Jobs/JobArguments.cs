@@ -23,13 +23,8 @@ internal sealed class JobArguments
         HelpName = "NAME",
     };
 
-    private readonly Option<int> _top = new("--top")
-    {
-        Description = "How many top entries to show, 0 to 10000.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 10,
-        CustomParser = IntegerParser.InRange("--top", 0, 10_000),
-    };
+    private readonly IntegerOption _top = new(
+        "--top", "N", min: 0, max: 10_000, byDefault: 10, "How many top entries to show, 0 to 10000.");
 
     private readonly Option<string?> _out = new("--out", "-o")
     {
@@ -37,11 +32,8 @@ internal sealed class JobArguments
         HelpName = "FILE",
     };
 
-    private readonly Option<string?> _format = new("--format")
-    {
-        Description = "The format of the result file. Default: json if its name ends in .json, otherwise tsv.",
-        HelpName = "tsv|json",
-    };
+    private readonly ChoiceOption _format = new(
+        "--format", ["tsv", "json"], "The format of the result file. Default: json if its name ends in .json, otherwise tsv.");
 
     private readonly Option<string?> _split = new("--split-size")
     {
@@ -49,16 +41,11 @@ internal sealed class JobArguments
         HelpName = "SIZE",
     };
 
-    private readonly Option<int?> _partitions = new("--partitions")
-    {
-        Description = "The number of reduce partitions, 1 to 1024. Default: two per silo.",
-        HelpName = "N",
-        CustomParser = IntegerParser.OptionalInRange("--partitions", 1, 1024),
-    };
+    private readonly NullableIntegerOption _partitions = new(
+        "--partitions", "N", min: 1, max: 1024, "The number of reduce partitions, 1 to 1024. Default: two per silo.");
 
     public JobArguments()
     {
-        _format.AcceptOnlyFromAmong("tsv", "json");
         _split.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } text
@@ -68,8 +55,6 @@ internal sealed class JobArguments
             }
         });
     }
-
-    public int Top(ParseResult arguments) => arguments.GetValue(_top);
 
     public void AddTo(Command command)
     {
@@ -82,40 +67,22 @@ internal sealed class JobArguments
         command.Add(_partitions);
     }
 
-    /// <summary>Creates word count options, except for the word definition.</summary>
     /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>
-    public WordCountOptions WordCount(CommandContext context) => new()
-    {
-        Paths = Paths(context),
-        Output = Output(context),
-        Format = Format(context),
-        Top = Top(context.Arguments),
-        SplitBytes = SplitBytes(context) ?? SplitDefault,
-        Partitions = context.Arguments.GetValue(_partitions),
-        Encoding = context.Arguments.GetValue(_encoding),
-    };
-
-    /// <summary>Creates the options of a custom job.</summary>
-    /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>
-    public MapReduceOptions MapReduce(CommandContext context, string mapper, string reducer) => new()
-    {
-        Mapper = mapper,
-        Reducer = reducer,
-        Paths = Paths(context),
-        Output = Output(context),
-        Format = Format(context),
-        Top = Top(context.Arguments),
-        SplitBytes = SplitBytes(context) ?? SplitDefault,
-        Partitions = context.Arguments.GetValue(_partitions),
-        Encoding = context.Arguments.GetValue(_encoding),
-    };
-
-    private static long SplitDefault { get; } = new WordCountOptions { Paths = [] }.SplitBytes;
-
-    private IReadOnlyList<string> Paths(CommandContext context) =>
+    public IReadOnlyList<string> Paths(CommandContext context) =>
         InputPaths.Resolve(context.Arguments.GetRequiredValue(_paths), context.Terminal);
 
-    private string? Output(CommandContext context) => InputPaths.ResolveOutput(context.Arguments.GetValue(_out), context.Terminal);
+    /// <summary>Sets the options that all kinds of job have.</summary>
+    /// <exception cref="CommandFailedException">The folder of the result file does not exist (exit code 2).</exception>
+    public T Complete<T>(CommandContext context, T options)
+        where T : JobOptions => options with
+        {
+            Output = InputPaths.ResolveOutput(context.Arguments.GetValue(_out), context.Terminal),
+            Format = Format(context),
+            Top = context.Arguments.GetValue(_top),
+            SplitBytes = SplitBytes(context) ?? options.SplitBytes,
+            Partitions = context.Arguments.GetValue(_partitions),
+            Encoding = context.Arguments.GetValue(_encoding),
+        };
 
     private OutputFormat Format(CommandContext context) => context.Arguments.GetValue(_format) switch
     {

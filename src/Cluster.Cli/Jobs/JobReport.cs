@@ -63,10 +63,10 @@ internal static class JobReport
     {
         var empty = result.Empty > 0 ? $", and {Number(result.Empty)} empty ones" : "";
         var isPipeline = status.Kind == "Pipeline";
-        yield return isPipeline ? $"{Number(result.Total)} {(result.Total == 1 ? "item" : "items")}"
+        yield return isPipeline ? Plural.Count(result.Total, "item")
             : IsWordCount(status.Kind) ? $"{Number(result.Total)} words, {Number(result.Distinct)} different{empty}"
             : $"{Number(result.Distinct)} keys, whose values sum to {Number(result.Total)}{empty}";
-        yield return $"{Number(result.Files)} {(result.Files == 1 ? "file" : "files")}, {ByteSize.Format(result.Bytes)} in "
+        yield return $"{Plural.Count(result.Files, "file")}, {ByteSize.Format(result.Bytes)} in "
             + $"{Duration.Format(result.Elapsed)}"
             + $" ({ByteSize.FormatRate(result.Bytes, result.Elapsed)}) on {string.Join(", ", JobDocument.SilosOf(status))}";
         yield return result.TableVersion is { } version

@@ -61,7 +61,8 @@ internal sealed class JobRunCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var options = _job.MapReduce(context, context.Arguments.GetRequiredValue(_mapper), context.Arguments.GetRequiredValue(_reducer));
+        var (mapper, reducer) = (context.Arguments.GetRequiredValue(_mapper), context.Arguments.GetRequiredValue(_reducer));
+        var options = _job.Complete(context, new MapReduceOptions { Paths = _job.Paths(context), Mapper = mapper, Reducer = reducer });
         var assembly = context.Terminal.FullPath(context.Arguments.GetRequiredValue(_assembly));
         JobAssembly.ThrowIfNone(assembly);
         await using var connection = await context.ConnectAsync(cancellationToken);

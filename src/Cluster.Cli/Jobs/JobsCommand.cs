@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Data;
@@ -9,13 +8,8 @@ namespace Cluster.Cli.Jobs;
 /// <summary><c>cluster jobs</c>: the jobs that the cluster remembers.</summary>
 internal sealed class JobsCommand : CliCommand
 {
-    private readonly Option<int> _limit = new("--limit")
-    {
-        Description = "The maximum number of jobs to list, 1 to 1000.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 20,
-        CustomParser = IntegerParser.InRange("--limit", 1, 1000),
-    };
+    private readonly IntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 1000, byDefault: 20, "The maximum number of jobs to list, 1 to 1000.");
 
     public JobsCommand() : base("jobs", "Lists recent jobs, or runs, shows or cancels one. The newest are listed first.")
     {

@@ -7,11 +7,11 @@ namespace Cluster.Cli.Jobs;
 internal sealed class WordCountCommand : CliCommand
 {
     private readonly JobArguments _job = new();
-    private readonly Option<string> _words = new("--words")
+    private readonly ChoiceOption _words = new(
+        "--words", ["ascii", "unicode", "space", "text"],
+        "How to split text into words: at ASCII white space (ascii), at Unicode white space (unicode), "
+            + "at each space (space), or at word boundaries, dropping the punctuation around words (text).")
     {
-        Description = "How to split text into words: at ASCII white space (ascii), at Unicode white space (unicode), "
-            + "at each space (space), or at word boundaries, dropping the punctuation around words (text).",
-        HelpName = "ascii|unicode|space|text",
         DefaultValueFactory = _ => "ascii",
     };
 
@@ -27,7 +27,6 @@ internal sealed class WordCountCommand : CliCommand
 
     public WordCountCommand() : base("wordcount", "Counts the words in text files on all silos.")
     {
-        _words.AcceptOnlyFromAmong("ascii", "unicode", "space", "text");
         _stopWords.CompletionSources.Add(_ => StopWords.LanguageNames());
         _job.AddTo(this);
         Add(_words);
@@ -48,9 +47,9 @@ internal sealed class WordCountCommand : CliCommand
 
     public override Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var options = _job.WordCount(context) with
+        var options = _job.Complete(context, new WordCountOptions { Paths = _job.Paths(context) }) with
         {
-            Words = Enum.Parse<WordDefinition>(context.Arguments.GetRequiredValue(_words), ignoreCase: true),
+            Words = Enum.Parse<WordDefinition>(context.Arguments.GetRequiredValue(_words)!, ignoreCase: true),
             FoldCase = context.Arguments.GetValue(_foldCase),
             StopWords = StopWords.Read(context.Arguments.GetRequiredValue(_stopWords), context.Terminal),
         };

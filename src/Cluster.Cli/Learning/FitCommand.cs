@@ -26,19 +26,13 @@ internal sealed class FitCommand : CliCommand
         HelpName = "NAME",
     };
 
-    private readonly Option<string?> _task = new("--task")
-    {
-        Description = "Whether to predict classes or numbers, for models that can do both. "
-            + $"Default: classification if the target contains strings or at most {ModelPreset.MaxNumericClasses} distinct integers.",
-        HelpName = $"{Classification}|{Regression}",
-    };
+    private readonly ChoiceOption _task = new(
+        "--task", [Classification, Regression],
+        "Whether to predict classes or numbers, for models that can do both. "
+            + $"Default: classification if the target contains strings or at most {ModelPreset.MaxNumericClasses} distinct integers.");
 
-    private readonly Option<int> _folds = new("--folds")
-    {
-        Description = "Also cross-validate on the training rows, in this many folds. Default for auto: 5.",
-        HelpName = "N",
-        CustomParser = IntegerParser.InRange("--folds", 2, 100),
-    };
+    private readonly NullableIntegerOption _folds = new(
+        "--folds", "N", min: 2, max: 100, "Also cross-validate on the training rows, in this many folds. Default for auto: 5.");
 
     private readonly Option<string?> _metric = new("--metric")
     {
@@ -47,18 +41,13 @@ internal sealed class FitCommand : CliCommand
         HelpName = "NAME",
     };
 
-    private readonly Option<int> _randomState = new("--random-state")
-    {
-        Description = "The random seed. The same seed gives the same test rows and the same trees as in scikit-learn.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 0,
-        CustomParser = IntegerParser.InRange("--random-state", 0, int.MaxValue),
-    };
+    private readonly IntegerOption _randomState = new(
+        "--random-state", "N", min: 0, max: int.MaxValue, byDefault: 0,
+        "The random seed. The same seed gives the same test rows and the same trees as in scikit-learn.");
 
     public FitCommand() : base("fit", "Trains a model on a table and scores it on held-out rows.")
     {
         _model.AcceptOnlyFromAmong(ModelPreset.Names);
-        _task.AcceptOnlyFromAmong(Classification, Regression);
         _table.AddTo(this);
         Add(_target);
         Add(_model);
@@ -96,8 +85,7 @@ internal sealed class FitCommand : CliCommand
         target = features.Schema.Find(target).Name;
         var encoded = features.Schema.Columns.Where(column => column.IsDate && column.Name != target)
             .Where(_ => choice.HasDates || name == ModelChoice.Auto);
-        foreach (var warning in features.Drop([.. encoded.Select(column => column.Name)]).Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(features.Drop([.. encoded.Select(column => column.Name)]).Warnings);
 
         var table = all.DropMissing(target);
         var (train, test) = _holdout.TestPath(context) is { } path
@@ -105,7 +93,7 @@ internal sealed class FitCommand : CliCommand
             : await _holdout.SplitAsync(context, table, target, choice, cancellationToken);
         var isClass = IsClass(context, all.Schema.Find(target), name);
         name ??= DefaultModel(context, features.Schema, target, isClass);
-        int? folds = context.Arguments.GetValue(_folds) is > 0 and var given ? given : null;
+        var folds = context.Arguments.GetValue(_folds);
         var (trials, scored, model, score) = await FitProgress.ShowAsync(context, async progress =>
         {
             var ranked = await choice.RankAsync(name, train, target, isClass, folds, progress, cancellationToken);
@@ -123,8 +111,7 @@ internal sealed class FitCommand : CliCommand
             .. scored.Report.Warnings.Union(model.Report.Warnings), .. ModelChoice.FileWarnings(test).Except(all.Warnings),
             .. _holdout.Overlap(context, train, test), .. score.Warnings,
         ];
-        foreach (var warning in warnings.Except(all.Warnings))
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(warnings.Except(all.Warnings));
         var published = await _pipeline.KeepAsync(context, connection.Client, model, score, cancellationToken);
         var metric = ModelMetric.Find(choice.Metric, model.Report.Classes.Count > 0);
         if (context.Json)

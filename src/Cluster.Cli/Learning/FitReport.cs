@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Learning;
 using Cluster.Shared;
 using Spectre.Console;
+using static Cluster.Cli.Plural;
 using TableColumn = Cluster.Learning.TableColumn;
 
 namespace Cluster.Cli.Learning;
@@ -152,8 +153,6 @@ internal static class FitReport
     }
 
     public static string Short(string name) => KeyText.Display(name, NameWidth);
-
-    public static string Count(long count, string what) => $"{Whole(count)} {what}{(count == 1 ? "" : "s")}";
 
     public static string Whole(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 

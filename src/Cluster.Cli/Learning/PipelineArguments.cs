@@ -62,7 +62,7 @@ internal sealed class PipelineArguments(string exampleSettings)
             return null;
 
         var published = await client.Models.PublishScoredAsync(name, model, score, cancellationToken);
-        PublishCommand.Warn(context, published);
+        context.WriteWarnings(PublishCommand.WarningsOf(published));
         return published;
     }
 }

@@ -66,8 +66,7 @@ internal sealed class PredictCommand : CliCommand
             ? (await models.DescribeAsync(name, cancellationToken)).Inputs
             : [];
         var prediction = await models.PredictAsync(name, Row(values, [.. inputs.Select(input => input.Name)]), cancellationToken);
-        foreach (var warning in prediction.Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(prediction.Warnings);
 
         if (context.Json)
             context.WriteDocument(prediction, CliJson.Documents.ModelPrediction);
@@ -97,18 +96,12 @@ internal sealed class PredictCommand : CliCommand
         };
         var file = await FitProgress.ShowAsync(
             context, progress => models.PredictToFileAsync(name, table, output, options, progress, cancellationToken), "Predicting");
-        foreach (var warning in file.Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(file.Warnings);
 
         if (context.Json)
-        {
             context.WriteDocument(file, CliJson.Documents.PredictionFile);
-        }
         else
-        {
-            context.WriteLine(FormattableString.Invariant(
-                $"Wrote {file.Rows:N0} row{(file.Rows == 1 ? "" : "s")} to {file.Path} with version {file.Version} of {name}."));
-        }
+            context.WriteLine($"Wrote {Plural.Count(file.Rows, "row")} to {file.Path} with version {file.Version} of {name}.");
 
         return ExitCode.Ok;
     }

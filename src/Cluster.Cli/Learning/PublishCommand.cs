@@ -42,19 +42,13 @@ internal sealed class PublishCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var published = await connection.Client.Models.PublishAsync(
             context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_file), options, cancellationToken);
-        Warn(context, published);
+        context.WriteWarnings(WarningsOf(published));
         Write(context, published);
         return ExitCode.Ok;
     }
 
     /// <summary>How a version that was just published differs from the one before.</summary>
     public static IReadOnlyList<string> WarningsOf(PublishedModel? published) => published?.Versions[^1].Origin?.Warnings ?? [];
-
-    public static void Warn(CommandContext context, PublishedModel published)
-    {
-        foreach (var warning in WarningsOf(published))
-            context.WriteNote($"warning: {warning}");
-    }
 
     /// <summary>Prints the version being served.</summary>
     public static void Write(CommandContext context, PublishedModel published)

@@ -49,8 +49,7 @@ internal sealed class ScoreCommand : CliCommand
         foreach (var baseline in ModelMetric.Baselines(versions))
             context.WriteLine($"baseline: {baseline}");
         context.WriteNote("* the version being served");
-        foreach (var warning in ModelMetric.Warnings(versions, rows))
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(ModelMetric.Warnings(versions, rows));
         return ExitCode.Ok;
     }
 }

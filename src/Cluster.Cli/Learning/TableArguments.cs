@@ -29,17 +29,10 @@ internal sealed class TableArguments
         HelpName = "CHAR",
     };
 
-    private readonly Option<string?> _decimal = new("--decimal")
-    {
-        Description = "The decimal separator. Default: detected.",
-        HelpName = "point|comma",
-    };
+    private readonly ChoiceOption _decimal = new("--decimal", ["point", "comma"], "The decimal separator. Default: detected.");
 
-    private readonly Option<string?> _dateOrder = new("--date-order")
-    {
-        Description = "Which part comes first in dates like 01/02/2024. Default: inferred from the other dates.",
-        HelpName = "day|month",
-    };
+    private readonly ChoiceOption _dateOrder = new(
+        "--date-order", ["day", "month"], "Which part comes first in dates like 01/02/2024. Default: inferred from the other dates.");
 
     private readonly Option<string?> _sheet = new("--sheet")
     {
@@ -71,12 +64,6 @@ internal sealed class TableArguments
             + "utf-8-lossy accepts damaged bytes.",
         HelpName = "NAME",
     };
-
-    public TableArguments()
-    {
-        _decimal.AcceptOnlyFromAmong("point", "comma");
-        _dateOrder.AcceptOnlyFromAmong("day", "month");
-    }
 
     /// <summary>The argument for the files. A command may give it a second meaning.</summary>
     public Argument<string[]> Paths => _paths;

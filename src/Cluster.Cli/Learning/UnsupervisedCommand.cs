@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Cluster.Cli.Json;
 using Cluster.Learning;
 
@@ -24,8 +23,7 @@ internal abstract class UnsupervisedCommand : CliCommand
         var pipeline = _pipeline.Choice(context).Pipeline(Estimator(context), table.Schema);
         var model = await FitProgress.ShowAsync(context, progress => pipeline.FitAsync(table, progress, cancellationToken));
         var report = model.Report;
-        foreach (var warning in report.Warnings)
-            context.WriteNote($"warning: {warning}");
+        context.WriteWarnings(report.Warnings);
 
         var published = await _pipeline.KeepAsync(context, connection.Client, model, null, cancellationToken);
         if (context.Json)
@@ -49,21 +47,12 @@ internal abstract class UnsupervisedCommand : CliCommand
 /// <summary><c>cluster learning kmeans PATH</c>.</summary>
 internal sealed class KMeansCommand : UnsupervisedCommand
 {
-    private readonly Option<int> _clusters = new("--clusters")
-    {
-        Description = "The number of clusters.",
-        HelpName = "N",
-        DefaultValueFactory = _ => new KMeans().NClusters,
-        CustomParser = IntegerParser.InRange("--clusters", 1, 1000),
-    };
+    private readonly IntegerOption _clusters = new(
+        "--clusters", "N", min: 1, max: 1000, byDefault: new KMeans().NClusters, "The number of clusters.");
 
-    private readonly Option<int> _randomState = new("--random-state")
-    {
-        Description = "The random seed. The same seed gives the same clusters as in scikit-learn.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 0,
-        CustomParser = IntegerParser.InRange("--random-state", 0, int.MaxValue),
-    };
+    private readonly IntegerOption _randomState = new(
+        "--random-state", "N", min: 0, max: int.MaxValue, byDefault: 0,
+        "The random seed. The same seed gives the same clusters as in scikit-learn.");
 
     public KMeansCommand() : base("kmeans", "Groups the rows of a table into clusters.", "NInit=10, MaxIter=1000")
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Learning;
 using Spectre.Console;
 using static Cluster.Cli.Learning.FitReport;
+using static Cluster.Cli.Plural;
 
 namespace Cluster.Cli.Learning;
 

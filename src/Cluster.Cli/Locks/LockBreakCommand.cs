@@ -8,8 +8,8 @@ namespace Cluster.Cli.Locks;
 /// <summary><c>cluster lock break NAME --reason TEXT</c>: forces a lock open.</summary>
 internal sealed class LockBreakCommand : CliCommand
 {
-    private readonly LockNameArgument _name = new();
-    private readonly Option<bool> _semaphore = LockNameArgument.SemaphoreOption();
+    private readonly NameArgument _name = NameArgument.OfLock();
+    private readonly Option<bool> _semaphore = NameArgument.SemaphoreOption();
     private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
 
     private readonly Option<string> _reason = new("--reason")
@@ -56,7 +56,7 @@ internal sealed class LockBreakCommand : CliCommand
         else
         {
             context.WriteLine(
-                $"Broke {LockNameArgument.Display(name)}, held by {string.Join(", ", broken.Holders)}: "
+                $"Broke {NameArgument.Display(name)}, held by {string.Join(", ", broken.Holders)}: "
                 + $"tokens up to {broken.Through} are revoked.");
         }
 
@@ -64,7 +64,7 @@ internal sealed class LockBreakCommand : CliCommand
     }
 
     private static CommandFailedException NotHeld(string name) =>
-        new(ExitCode.Failed, $"No client holds {LockNameArgument.Display(name)}; nothing was broken.");
+        new(ExitCode.Failed, $"No client holds {NameArgument.Display(name)}; nothing was broken.");
 
     private static void Confirm(CommandContext context, LockStatus held)
     {

@@ -33,7 +33,7 @@ internal sealed class LockBreaksCommand : CliCommand
         {
             table.AddRow(
                 new Text(record.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)),
-                new Text(LockNameArgument.Display(record.Name)),
+                new Text(NameArgument.Display(record.Name)),
                 new Text(KeyText.Display(record.By, 40)),
                 new Text(KeyText.Display(string.Join(' ', record.Holders), 60)),
                 new Text(LockInUse.Token(record.Through)),

@@ -17,13 +17,8 @@ internal sealed class LockListCommand : CliCommand
         DefaultValueFactory = _ => "",
     };
 
-    private readonly Option<int> _limit = new("--limit")
-    {
-        Description = "The maximum number of locks to list, 1 to 100000. Default: 1000.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 1000,
-        CustomParser = IntegerParser.InRange("--limit", 1, 100_000),
-    };
+    private readonly IntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 100_000, byDefault: 1000, "The maximum number of locks to list, 1 to 100000. Default: 1000.");
 
     public LockListCommand() : base("list", "Lists the locks and semaphores in use, sorted by name.")
     {
@@ -58,7 +53,7 @@ internal sealed class LockListCommand : CliCommand
         var table = PlainTable.Create("NAME", "MODE", "HOLDER", "TOKEN", "HELD FOR", "LEASE LEFT", "WAITERS");
         foreach (var status in locks)
         {
-            var name = LockNameArgument.Display(status.Name);
+            var name = NameArgument.Display(status.Name);
             var waiters = status.Waiters.Count.ToString(CultureInfo.InvariantCulture);
             if (status.Holders.Count == 0)
                 table.AddRow(new Text(name), new Text("-"), new Text("-"), new Text("-"), new Text("-"), new Text("-"), new Text(waiters));

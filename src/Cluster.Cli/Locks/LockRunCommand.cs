@@ -11,7 +11,7 @@ internal sealed class LockRunCommand : CliCommand
     internal const string NameVariable = "CLUSTER_LOCK_NAME";
     internal const string TokenVariable = "CLUSTER_FENCING_TOKEN";
 
-    private readonly LockNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfLock();
 
     private readonly Argument<string[]> _command = new("COMMAND")
     {
@@ -19,36 +19,22 @@ internal sealed class LockRunCommand : CliCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    private readonly Option<int?> _timeout = new("--timeout")
-    {
-        Description = "How long to wait for the lock, 0 to 86400; 0 acquires it only if it is free. Default: no limit.",
-        HelpName = "SECONDS",
-        CustomParser = IntegerParser.OptionalInRange("--timeout", 0, 86_400),
-    };
+    private readonly NullableIntegerOption _timeout = new(
+        "--timeout", "SECONDS", min: 0, max: 86_400,
+        "How long to wait for the lock, 0 to 86400; 0 acquires it only if it is free. Default: no limit.");
 
     private readonly Option<bool> _shared = new("--shared") { Description = "Acquire a shared (read) lock instead of an exclusive one." };
 
-    private readonly Option<int?> _limit = new("--limit")
-    {
-        Description = "Treat NAME as a semaphore with N permits in total. All its users must specify the same N.",
-        HelpName = "N",
-        CustomParser = IntegerParser.OptionalInRange("--limit", 1, 1_000_000),
-    };
+    private readonly NullableIntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 1_000_000,
+        "Treat NAME as a semaphore with N permits in total. All its users must specify the same N.");
 
-    private readonly Option<int?> _permits = new("--permits")
-    {
-        Description = "How many of the semaphore's permits to acquire. Default: 1.",
-        HelpName = "N",
-        CustomParser = IntegerParser.OptionalInRange("--permits", 1, 1_000_000),
-    };
+    private readonly NullableIntegerOption _permits = new(
+        "--permits", "N", min: 1, max: 1_000_000, "How many of the semaphore's permits to acquire. Default: 1.");
 
-    private readonly Option<int> _killAfter = new("--kill-after")
-    {
-        Description = "The time between SIGTERM and SIGKILL for a COMMAND that has lost its lock, 0 to 3600. Default: 5.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = _ => 5,
-        CustomParser = IntegerParser.InRange("--kill-after", 0, 3600),
-    };
+    private readonly IntegerOption _killAfter = new(
+        "--kill-after", "SECONDS", min: 0, max: 3600, byDefault: 5,
+        "The time between SIGTERM and SIGKILL for a COMMAND that has lost its lock, 0 to 3600. Default: 5.");
 
     public LockRunCommand() : base("run", "Runs a command under a lock, and stops it if the lock is lost.")
     {
@@ -99,7 +85,7 @@ internal sealed class LockRunCommand : CliCommand
         return held.Lost.IsCancellationRequested
             ? throw new CommandFailedException(
                 ExitCode.LockLost,
-                $"The lock {LockNameArgument.Display(held.Name)} with token {held.FencingToken} was lost, "
+                $"The lock {NameArgument.Display(held.Name)} with token {held.FencingToken} was lost, "
                 + $"so {command[0]} was stopped (exit code {exitCode}).")
             : exitCode;
     }
@@ -116,7 +102,7 @@ internal sealed class LockRunCommand : CliCommand
                 : await locks.TryAcquireAsync(name, timeout, cancellationToken);
         return handle ?? throw new CommandFailedException(
             ExitCode.LockTimeout,
-            $"The lock {LockNameArgument.Display(name)} could not be acquired "
+            $"The lock {NameArgument.Display(name)} could not be acquired "
             + $"{(seconds == 0 ? "immediately" : $"within {seconds} s")}; the command was not started. "
             + "Run 'cluster lock show' to see who holds it.");
     }

@@ -10,8 +10,8 @@ namespace Cluster.Cli.Locks;
 /// <summary><c>cluster lock show NAME</c>: a lock's holders and waiters.</summary>
 internal sealed class LockShowCommand : CliCommand
 {
-    private readonly LockNameArgument _name = new();
-    private readonly Option<bool> _semaphore = LockNameArgument.SemaphoreOption();
+    private readonly NameArgument _name = NameArgument.OfLock();
+    private readonly Option<bool> _semaphore = NameArgument.SemaphoreOption();
 
     public LockShowCommand() : base("show", "Shows the holders and waiters of a lock.")
     {
@@ -39,7 +39,7 @@ internal sealed class LockShowCommand : CliCommand
     /// <summary>The holders, and then the queue.</summary>
     internal static void Write(CommandContext context, LockStatus status)
     {
-        var name = LockNameArgument.Display(status.Name);
+        var name = NameArgument.Display(status.Name);
         if (status.Holders.Count == 0)
         {
             context.WriteLine($"No client holds {name}{(status.Waiters.Count == 0 ? " or waits for it" : "")}.");

@@ -11,27 +11,18 @@ internal sealed class RegisterAdviseCommand : CliCommand
 {
     private const int MaxMilliseconds = 1_000_000_000;
 
-    private readonly Option<int> _staleness = new("--staleness")
+    private readonly NullableIntegerOption _staleness = new(
+        "--staleness", "MILLISECONDS", min: 0, max: MaxMilliseconds,
+        "How many milliseconds a read may lag behind an acknowledged write; 0 allows no stale reads.")
     {
-        Description = "How many milliseconds a read may lag behind an acknowledged write; 0 allows no stale reads.",
-        HelpName = "MILLISECONDS",
         Required = true,
-        CustomParser = IntegerParser.InRange("--staleness", 0, MaxMilliseconds),
     };
 
-    private readonly Option<int?> _read = new("--read-latency")
-    {
-        Description = "How many milliseconds a read may take. Default: no limit.",
-        HelpName = "MILLISECONDS",
-        CustomParser = IntegerParser.OptionalInRange("--read-latency", 1, MaxMilliseconds),
-    };
+    private readonly NullableIntegerOption _read = new(
+        "--read-latency", "MILLISECONDS", min: 1, max: MaxMilliseconds, "How many milliseconds a read may take. Default: no limit.");
 
-    private readonly Option<int?> _write = new("--write-latency")
-    {
-        Description = "How many milliseconds a write may take. Default: no limit.",
-        HelpName = "MILLISECONDS",
-        CustomParser = IntegerParser.OptionalInRange("--write-latency", 1, MaxMilliseconds),
-    };
+    private readonly NullableIntegerOption _write = new(
+        "--write-latency", "MILLISECONDS", min: 1, max: MaxMilliseconds, "How many milliseconds a write may take. Default: no limit.");
 
     private readonly Option<bool> _mayLose = new("--may-lose-writes")
     {
@@ -61,7 +52,7 @@ internal sealed class RegisterAdviseCommand : CliCommand
         var arguments = context.Arguments;
         var target = new ObservedTarget
         {
-            MaxStaleness = TimeSpan.FromMilliseconds(arguments.GetValue(_staleness)),
+            MaxStaleness = TimeSpan.FromMilliseconds(arguments.GetValue(_staleness)!.Value),
             ReadLatency = Milliseconds(arguments.GetValue(_read)),
             WriteLatency = Milliseconds(arguments.GetValue(_write)),
             MustNotLoseWrites = !arguments.GetValue(_mayLose),

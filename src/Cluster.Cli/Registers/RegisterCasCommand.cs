@@ -8,7 +8,7 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register cas NAME VERSION VALUE</c>: writes a register if it has the expected version.</summary>
 internal sealed class RegisterCasCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly DurabilityOption _durability = new();
     private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
 
@@ -43,7 +43,7 @@ internal sealed class RegisterCasCommand : CliCommand
         if (context.Json)
             context.WriteDocument(RegisterRead.From(name, result.Current), CliJson.Documents.RegisterRead);
         else
-            context.WriteLine($"Wrote {RegisterNameArgument.Display(name)}: version {result.Current.Version}.");
+            context.WriteLine($"Wrote {NameArgument.Display(name)}: version {result.Current.Version}.");
 
         return ExitCode.Ok;
     }

@@ -8,7 +8,7 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register delete NAME</c>: makes a register absent.</summary>
 internal sealed class RegisterDeleteCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly DurabilityOption _durability = new();
     private readonly LevelOption _level = new();
 
@@ -49,7 +49,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
         }
         else
         {
-            context.WriteLine($"Deleted {RegisterNameArgument.Display(name)}: absent at version {deleted.Version}.");
+            context.WriteLine($"Deleted {NameArgument.Display(name)}: absent at version {deleted.Version}.");
             if (level.Session is { } session)
                 context.WriteNote($"session {session}");
         }

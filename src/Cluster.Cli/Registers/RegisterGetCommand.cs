@@ -7,7 +7,7 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register get NAME</c>: prints a register's value.</summary>
 internal sealed class RegisterGetCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly DurabilityOption _durability = new();
     private readonly LevelOption _level = new();
 
@@ -46,7 +46,7 @@ internal sealed class RegisterGetCommand : CliCommand
         }
 
         if (!read.Exists)
-            throw new CommandFailedException(ExitCode.Failed, $"Register {RegisterNameArgument.Display(name)} is absent.");
+            throw new CommandFailedException(ExitCode.Failed, $"Register {NameArgument.Display(name)} is absent.");
 
         context.WriteLine(RegisterText.Value(read.Value));
         var lease = read.Lease is null ? "" : $", under lease {read.Lease}";

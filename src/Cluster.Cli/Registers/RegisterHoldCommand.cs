@@ -7,19 +7,15 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register hold NAME VALUE</c>: writes a register that ends with this process.</summary>
 internal sealed class RegisterHoldCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
     private readonly Option<bool> _ifAbsent = new("--if-absent")
     {
         Description = "Write only if the register is absent. Exit with code 1 otherwise.",
     };
 
-    private readonly Option<int?> _lease = new("--lease")
-    {
-        Description = "How long the register survives if this process is killed, 1 to 3600. Default: 10.",
-        HelpName = "SECONDS",
-        CustomParser = IntegerParser.OptionalInRange("--lease", 1, 3600),
-    };
+    private readonly NullableIntegerOption _lease = new(
+        "--lease", "SECONDS", min: 1, max: 3600, "How long the register survives if this process is killed, 1 to 3600. Default: 10.");
 
     public RegisterHoldCommand()
         : base("hold", "Keeps a string in a register until Ctrl+C. Exits with code 1 if it loses the register.")
@@ -41,7 +37,7 @@ internal sealed class RegisterHoldCommand : CliCommand
         if (!context.Arguments.GetValue(_ifAbsent))
             await lease.WriteAsync(name, value, cancellationToken);
         else if (!await lease.TryWriteAsync(name, value, cancellationToken))
-            throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterNameArgument.Display(name)} exists.");
+            throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {NameArgument.Display(name)} exists.");
 
         if (context.Json)
         {
@@ -50,7 +46,7 @@ internal sealed class RegisterHoldCommand : CliCommand
         }
         else
         {
-            context.WriteLine($"Holding {RegisterNameArgument.Display(name)} under lease {lease.Id}. Ctrl+C deletes it.");
+            context.WriteLine($"Holding {NameArgument.Display(name)} under lease {lease.Id}. Ctrl+C deletes it.");
             context.Terminal.Output.Flush();
         }
 

@@ -17,13 +17,8 @@ internal sealed class RegisterListCommand : CliCommand
         DefaultValueFactory = _ => "",
     };
 
-    private readonly Option<int> _limit = new("--limit")
-    {
-        Description = "The maximum number of registers to list, 1 to 100000. Default: 1000.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 1000,
-        CustomParser = IntegerParser.InRange("--limit", 1, 100_000),
-    };
+    private readonly IntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 100_000, byDefault: 1000, "The maximum number of registers to list, 1 to 100000. Default: 1000.");
 
     public RegisterListCommand() : base("list", "Lists the registers, sorted by name, with the silos that hold them.")
     {
@@ -65,7 +60,7 @@ internal sealed class RegisterListCommand : CliCommand
         foreach (var register in registers)
         {
             table.AddRow(
-                new Text(RegisterNameArgument.Display(register.Name)),
+                new Text(NameArgument.Display(register.Name)),
                 new Text(RegisterText.Type(register.Type)),
                 new Text(RegisterText.Version(register.Version)),
                 new Text(string.Join(' ', register.Replicas.Select(replica => replica.Silo))),

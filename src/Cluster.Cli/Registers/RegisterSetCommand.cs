@@ -7,17 +7,13 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register set NAME VALUE</c>: writes a register.</summary>
 internal sealed class RegisterSetCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly DurabilityOption _durability = new();
     private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
     private readonly LevelOption _level = new();
 
-    private readonly Option<int?> _ttl = new("--ttl")
-    {
-        Description = "The number of seconds until the value expires. Default: never.",
-        HelpName = "SECONDS",
-        CustomParser = IntegerParser.OptionalInRange("--ttl", 1, 1_000_000_000),
-    };
+    private readonly NullableIntegerOption _ttl = new(
+        "--ttl", "SECONDS", min: 1, max: 1_000_000_000, "The number of seconds until the value expires. Default: never.");
 
     public RegisterSetCommand() : base("set", "Writes a string to a register, replacing its value.")
     {
@@ -45,7 +41,7 @@ internal sealed class RegisterSetCommand : CliCommand
         }
         else
         {
-            context.WriteLine($"Wrote {RegisterNameArgument.Display(name)}: version {written.Version}.");
+            context.WriteLine($"Wrote {NameArgument.Display(name)}: version {written.Version}.");
             if (level.Session is { } session)
                 context.WriteNote($"session {session}");
         }

@@ -10,7 +10,7 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register show NAME</c>: the location and state of a register's replicas.</summary>
 internal sealed class RegisterShowCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
 
     private readonly Option<RegisterType> _type = new("--type")
     {
@@ -38,7 +38,7 @@ internal sealed class RegisterShowCommand : CliCommand
         var status = await connection.Client.Registers.DescribeAsync(name, type, cancellationToken)
             ?? throw new CommandFailedException(
                 ExitCode.Failed,
-                $"No replica knows a register {RegisterNameArgument.Display(name)} of type {RegisterText.Type(type)}. "
+                $"No replica knows a register {NameArgument.Display(name)} of type {RegisterText.Type(type)}. "
                 + "Check the name and --type.");
         if (context.Json)
         {
@@ -47,7 +47,7 @@ internal sealed class RegisterShowCommand : CliCommand
         }
 
         context.WriteLine(
-            $"Register {RegisterNameArgument.Display(name)} ({RegisterText.Type(type)}){(status.Exists ? "" : ", absent")}: "
+            $"Register {NameArgument.Display(name)} ({RegisterText.Type(type)}){(status.Exists ? "" : ", absent")}: "
             + $"shard {status.Shard}, epoch {status.Epoch}, home {status.Home}{RegisterText.Expiry(status.ExpiresAt)}");
         var table = PlainTable.Create(
             "SILO", "STATE", "VERSION", "STRONG VERSION", "HELD FOR", "BEHIND FOR", "AGREED WITH A MAJORITY", "BYTES");

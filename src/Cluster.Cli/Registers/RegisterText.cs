@@ -27,7 +27,7 @@ internal static class RegisterText
 
     /// <summary>Describes the actual version after a failed comparison.</summary>
     public static string Found<T>(string name, RegisterValue<T> current) =>
-        $"{RegisterNameArgument.Display(name)} {(current.Exists ? "has" : "is absent, at")} version {current.Version}";
+        $"{NameArgument.Display(name)} {(current.Exists ? "has" : "is absent, at")} version {current.Version}";
 
     public static string Type(RegisterType type) => type switch
     {

@@ -7,7 +7,7 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register watch NAME</c>: prints a register's value, and again whenever it changes.</summary>
 internal sealed class RegisterWatchCommand : CliCommand
 {
-    private readonly RegisterNameArgument _name = new();
+    private readonly NameArgument _name = NameArgument.OfRegister();
     private readonly DurabilityOption _durability = new();
 
     public RegisterWatchCommand() : base("watch", "Prints the value of a register, and again after each change, until Ctrl+C.")

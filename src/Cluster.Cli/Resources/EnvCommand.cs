@@ -1,4 +1,3 @@
-using System.CommandLine;
 using Cluster.Cli.Json;
 using Microsoft.Extensions.Configuration;
 
@@ -9,16 +8,13 @@ internal sealed class EnvCommand : CliCommand
 {
     private static readonly string[] Sections = ["Orleans:", "ConnectionStrings:", "Cluster:", "CLUSTER_DATA"];
 
-    private readonly Option<string> _shell = new("--shell")
+    private readonly ChoiceOption _shell = new("--shell", ["posix", "fish", "powershell"], "The shell syntax to use.")
     {
-        Description = "The shell syntax to use.",
-        HelpName = "posix|fish|powershell",
         DefaultValueFactory = _ => OperatingSystem.IsWindows() ? "powershell" : "posix",
     };
 
     public EnvCommand() : base("env", "Prints the configuration of a client or a silo as shell exports.")
     {
-        _shell.AcceptOnlyFromAmong("posix", "fish", "powershell");
         Add(_shell);
     }
 
@@ -35,7 +31,7 @@ internal sealed class EnvCommand : CliCommand
         }
 
         foreach (var (name, value) in variables)
-            context.WriteLine(Export(context.Arguments.GetRequiredValue(_shell), name, value));
+            context.WriteLine(Export(context.Arguments.GetRequiredValue(_shell)!, name, value));
 
         return Task.FromResult(ExitCode.Ok);
     }

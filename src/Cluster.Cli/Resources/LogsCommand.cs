@@ -11,12 +11,10 @@ internal sealed class LogsCommand : CliCommand
         "RESOURCE", "The resource, such as silo-2, or a group, such as silo.", r => [r.Name, r.Group]);
     private readonly Option<bool> _follow = new("--follow", "-f") { Description = "Keep printing new lines until Ctrl+C." };
 
-    private readonly Option<int> _tail = new("--tail", "-n")
+    private readonly IntegerOption _tail = new(
+        "--tail", "N", min: 0, max: 1_000_000, byDefault: 200, "How many lines to show from the end of the log.")
     {
-        Description = "How many lines to show from the end of the log.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 200,
-        CustomParser = IntegerParser.InRange("--tail", 0, 1_000_000),
+        Aliases = { "-n" },
     };
 
     public LogsCommand() : base("logs", "Shows the log of a resource or of a group.")

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Cluster.Cli.Json;
 using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
@@ -13,7 +12,7 @@ internal sealed class ScaleCommand : CliCommand
     private readonly Argument<int> _count = new("N")
     {
         Description = "The desired number of replicas.",
-        CustomParser = IntegerParser.InRange("N", 0, 1000),
+        CustomParser = result => IntegerOption.Parse(result, "N", 0, 1000) ?? 0,
     };
 
     private readonly WaitOptions _wait = new();

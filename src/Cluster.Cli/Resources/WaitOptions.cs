@@ -7,13 +7,9 @@ internal sealed class WaitOptions
 {
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the AppHost has accepted the request." };
 
-    private readonly Option<int> _timeout = new("--timeout")
-    {
-        Description = "How long to wait. On timeout, the exit code is 4 and the operation continues.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = _ => ResourceWatch.DefaultTimeoutSeconds,
-        CustomParser = IntegerParser.InRange("--timeout", 1, 86_400),
-    };
+    private readonly IntegerOption _timeout = new(
+        "--timeout", "SECONDS", min: 1, max: 86_400, byDefault: ResourceWatch.DefaultTimeoutSeconds,
+        "How long to wait. On timeout, the exit code is 4 and the operation continues.");
 
     public void AddTo(Command command, bool noWait = true)
     {

@@ -20,21 +20,14 @@ internal sealed class SagaFilterOptions
         HelpName = "KIND",
     };
 
-    private readonly Option<string?> _state = new("--state")
-    {
-        Description = "Only sagas in this state.",
-        HelpName = string.Join('|', States),
-    };
+    private readonly EnumOption<SagaState> _state = new("--state", "Only sagas in this state.");
 
     private readonly TimeOption _since = new("--since", "Only sagas started at or after this time: an age (15m, 2h, 7d) or a timestamp.");
 
     private readonly TimeOption _until = new("--until", "Only sagas started before this time.");
 
-    private static string[] States => [.. Enum.GetNames<SagaState>().Select(name => name.ToLowerInvariant())];
-
     public void AddTo(Command command)
     {
-        _state.AcceptOnlyFromAmong(States);
         foreach (var option in (Option[])[_attention, _search, _kind, _state, _since, _until])
             command.Add(option);
     }
@@ -43,7 +36,7 @@ internal sealed class SagaFilterOptions
     {
         Text = context.Arguments.GetValue(_search),
         Kind = context.Arguments.GetValue(_kind),
-        State = context.Arguments.GetValue(_state) is { } state ? Enum.Parse<SagaState>(state, ignoreCase: true) : null,
+        State = _state.Of(context),
         NeedsAttention = context.Arguments.GetValue(_attention),
         From = _since.Of(context),
         To = _until.Of(context),

@@ -1,21 +1,14 @@
-using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Sagas;
-using Spectre.Console;
 
 namespace Cluster.Cli.Sagas;
 
 /// <summary><c>cluster saga list</c>.</summary>
 internal sealed class SagaListCommand : CliCommand
 {
-    private readonly Option<int> _limit = new("--limit")
-    {
-        Description = "The maximum number of sagas to list, 1 to 1000.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 20,
-        CustomParser = IntegerParser.InRange("--limit", 1, 1000),
-    };
+    private readonly IntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 1000, byDefault: 20, "The maximum number of sagas to list, 1 to 1000.");
 
     private readonly SagaFilterOptions _filter = new();
 

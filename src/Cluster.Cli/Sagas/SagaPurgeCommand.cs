@@ -41,7 +41,7 @@ internal sealed class SagaPurgeCommand : CliCommand
         if (context.Json)
             context.WriteDocument(new SagaPurgeDocument(purged), CliJson.Documents.SagaPurgeDocument);
         else
-            context.WriteLine($"Purged {purged:N0} {(purged == 1 ? "saga" : "sagas")}.");
+            context.WriteLine($"Purged {Plural.Count(purged, "saga")}.");
 
         return ExitCode.Ok;
     }

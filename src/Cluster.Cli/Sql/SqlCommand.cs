@@ -28,12 +28,9 @@ internal sealed class SqlCommand : CliCommand
         Description = "Write CSV for a spreadsheet: strings such as =1+1 and 007 get a leading apostrophe, so that they stay text.",
     };
 
-    private readonly Option<int?> _limit = new("--limit")
-    {
-        Description = $"The maximum number of rows to write. Default: {ShownRows} in a table, all with --csv and --json.",
-        HelpName = "ROWS",
-        CustomParser = IntegerParser.OptionalInRange("--limit", 1, int.MaxValue),
-    };
+    private readonly NullableIntegerOption _limit = new(
+        "--limit", "ROWS", min: 1, max: int.MaxValue,
+        $"The maximum number of rows to write. Default: {ShownRows} in a table, all with --csv and --json.");
 
     private readonly Option<bool> _plan = new("--plan")
     {
@@ -90,11 +87,7 @@ internal sealed class SqlCommand : CliCommand
         {
             var table = await RunAsync(context, connection.Client, query, token);
             if (table is not null && context.Terminal.CanPrompt)
-            {
-                context.WriteNote(string.Create(CultureInfo.InvariantCulture,
-                    $"{table.Rows.Count:N0} {(table.Rows.Count == 1 ? "row" : "rows")} in "
-                        + $"{Duration.Format(table.Duration)} on {table.Silo}"));
-            }
+                context.WriteNote($"{Plural.Count(table.Rows.Count, "row")} in {Duration.Format(table.Duration)} on {table.Silo}");
         });
         await (text is not null ? RunAsync(context, connection.Client, text, cancellationToken)
             : context.Terminal.CanPrompt ? session.RunPromptAsync()

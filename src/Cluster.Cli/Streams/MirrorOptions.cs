@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Cli.Streams;
 
@@ -24,12 +25,8 @@ internal sealed class MirrorOptions
         Description = "Mark changed rows instead of rewriting their files. Older Delta Lake readers refuse such copies.",
     };
 
-    private readonly Option<int> _interval = new("--interval")
-    {
-        Description = "The time between commits. Default: 1.",
-        HelpName = "SECONDS",
-        CustomParser = IntegerParser.InRange("--interval", 1, 3600),
-    };
+    private readonly NullableIntegerOption _interval = new(
+        "--interval", "SECONDS", min: 1, max: 3600, "The time between commits. Default: 1.");
 
     public MirrorOptions(Command command)
     {
@@ -65,7 +62,7 @@ internal sealed class MirrorOptions
     /// <param name="existing">The statement that created the stream, or null if there is no such stream.</param>
     public string StatementOf(ParseResult arguments, string? existing)
     {
-        var (database, stream, with) = (arguments.GetRequiredValue(_database), Quote(StreamOf(arguments), "\""), WithOf(arguments));
+        var (database, stream, with) = (arguments.GetRequiredValue(_database), SqlText.Identifier(StreamOf(arguments)), WithOf(arguments));
         if (database.AsSpan().ContainsAny("=:"))
         {
             throw new CommandFailedException(
@@ -78,13 +75,13 @@ internal sealed class MirrorOptions
                 ExitCode.Failed, $"The stream {stream} has other options. Leave them out, or start another stream with --name.");
         }
 
-        var copies = string.Join(", ", CopiesOf(arguments).Select(copy => Quote(copy, "\"")));
+        var copies = string.Join(", ", CopiesOf(arguments).Select(SqlText.Identifier));
         if (Removes(arguments) || arguments.GetValue(_again))
             return $"ALTER STREAM {stream} {(Removes(arguments) ? "REMOVE" : "REFRESH")} {copies}";
 
         var schemas = arguments.GetValue(_schemas) is [_, ..] named ? Array.ConvertAll(named, schema => $"{schema}.*") : null;
         var sources = TablesOf(arguments).Concat(schemas ?? (arguments.GetValue(_all) ? ["*"] : []))
-            .Select(table => $"follow_postgres({Quote(database)}, {Quote(table)}{TypesOf(arguments, table)})");
+            .Select(table => $"follow_postgres({SqlText.Quoted(database)}, {SqlText.Quoted(table)}{TypesOf(arguments, table)})");
 
         var clause = with is [] ? "" : $"WITH ({string.Join(", ", with)}) ";
         return (existing is null ? $"CREATE STREAM {stream} {clause}MIRROR " : $"ALTER STREAM {stream} ADD ") + string.Join(", ", sources);
@@ -95,8 +92,6 @@ internal sealed class MirrorOptions
             ? (name[..dot], name[(dot + 1)..], type)
             : null;
 
-    private static string Quote(string text, string mark = "'") => mark + text.Replace(mark, mark + mark, StringComparison.Ordinal) + mark;
-
     private IEnumerable<(string Table, string Column, string Type)> Types(ParseResult arguments) =>
         (arguments.GetValue(_types) ?? []).Select(type => Split(type)!.Value);
 
@@ -105,7 +100,8 @@ internal sealed class MirrorOptions
 
     private string TypesOf(ParseResult arguments, string table)
     {
-        var types = Types(arguments).Where(type => type.Table == table).Select(type => $"{Quote(type.Column, "\"")}: {Quote(type.Type)}");
+        var types = Types(arguments).Where(type => type.Table == table)
+            .Select(type => $"{SqlText.Identifier(type.Column)}: {SqlText.Quoted(type.Type)}");
         return types.Any() ? $", types = {{{string.Join(", ", types)}}}" : "";
     }
 
@@ -115,7 +111,7 @@ internal sealed class MirrorOptions
         if (arguments.GetValue(_vectors))
             options.Add("deletion_vectors = true");
 
-        if (arguments.GetValue(_interval) is > 0 and var seconds)
+        if (arguments.GetValue(_interval) is { } seconds)
             options.Add($"interval = {seconds} SECONDS");
 
         return options;

@@ -8,11 +8,7 @@ namespace Cluster.Cli.Transactions;
 /// <summary><c>cluster tx list</c>: active and recently finished transactions.</summary>
 internal sealed class TransactionListCommand : CliCommand
 {
-    private readonly Option<string?> _state = new("--state")
-    {
-        Description = "Only transactions in this state.",
-        HelpName = string.Join('|', Names<TransactionState>()),
-    };
+    private readonly EnumOption<TransactionState> _state = new("--state", "Only transactions in this state.");
 
     private readonly Option<string?> _search = new("--search")
     {
@@ -20,30 +16,19 @@ internal sealed class TransactionListCommand : CliCommand
         HelpName = "TEXT",
     };
 
-    private readonly Option<string?> _kind = new("--kind")
-    {
-        Description = "Only transactions with a participant of this kind.",
-        HelpName = string.Join('|', Names<TransactionParticipantKind>()),
-    };
+    private readonly EnumOption<TransactionParticipantKind> _kind = new("--kind", "Only transactions with a participant of this kind.");
 
     private readonly TimeOption _since =
         new("--since", "Only transactions started at or after this time: an age (15m, 2h) or a timestamp.");
 
     private readonly TimeOption _until = new("--until", "Only transactions started before this time.");
 
-    private readonly Option<int> _limit = new("--limit")
-    {
-        Description = "The maximum number of attempts to list, 1 to 10000. Default: 50.",
-        HelpName = "N",
-        DefaultValueFactory = _ => 50,
-        CustomParser = IntegerParser.InRange("--limit", 1, 10_000),
-    };
+    private readonly IntegerOption _limit = new(
+        "--limit", "N", min: 1, max: 10_000, byDefault: 50, "The maximum number of attempts to list, 1 to 10000. Default: 50.");
 
     public TransactionListCommand()
         : base("list", "Lists transaction attempts, newest first. Each silo keeps its last 1,000 until it exits.")
     {
-        _state.AcceptOnlyFromAmong(Names<TransactionState>());
-        _kind.AcceptOnlyFromAmong(Names<TransactionParticipantKind>());
         Add(_state);
         Add(_search);
         Add(_kind);
@@ -65,8 +50,8 @@ internal sealed class TransactionListCommand : CliCommand
         var filter = new TransactionFilter
         {
             Text = context.Arguments.GetValue(_search),
-            Kind = Parse<TransactionParticipantKind>(context.Arguments.GetValue(_kind)),
-            State = Parse<TransactionState>(context.Arguments.GetValue(_state)),
+            Kind = _kind.Of(context),
+            State = _state.Of(context),
             From = _since.Of(context),
             To = _until.Of(context),
         };
@@ -111,10 +96,4 @@ internal sealed class TransactionListCommand : CliCommand
 
         return ExitCode.Ok;
     }
-
-    private static string[] Names<T>()
-        where T : struct, Enum => [.. Enum.GetNames<T>().Select(name => name.ToLowerInvariant())];
-
-    private static T? Parse<T>(string? name)
-        where T : struct, Enum => name is null ? null : Enum.Parse<T>(name, ignoreCase: true);
 }

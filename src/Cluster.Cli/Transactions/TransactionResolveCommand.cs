@@ -8,13 +8,8 @@ internal sealed class TransactionResolveCommand : CliCommand
 {
     private readonly Argument<string> _name = TransactionShowCommand.NameArgument();
 
-    private readonly Option<int> _timeout = new("--timeout")
-    {
-        Description = "How many seconds to wait for the outcome, 1 to 600. Default: 10.",
-        HelpName = "SECONDS",
-        DefaultValueFactory = _ => 10,
-        CustomParser = IntegerParser.InRange("--timeout", 1, 600),
-    };
+    private readonly IntegerOption _timeout = new(
+        "--timeout", "SECONDS", min: 1, max: 600, byDefault: 10, "How many seconds to wait for the outcome, 1 to 600. Default: 10.");
 
     public TransactionResolveCommand()
         : base(

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using System.Globalization;
 
 namespace Cluster.Cli.Up;
@@ -7,8 +6,6 @@ namespace Cluster.Cli.Up;
 /// <summary>Declares the AppHost's options for <c>--help</c> and completion. Other options are passed through unchanged.</summary>
 internal sealed class UpArguments
 {
-    private static readonly Func<ArgumentResult, int?> Number = IntegerParser.OptionalInRange("--silos", 1, 32);
-
     private readonly Option<string?> _silos = new("--silos")
     {
         Description = "How many silos to start. Default: 3. A range such as 3..6 scales with the load.",
@@ -17,22 +14,14 @@ internal sealed class UpArguments
         // The AppHost validates ranges itself.
         CustomParser = silos => silos.Tokens[0].Value is var text && text.Contains("..", StringComparison.Ordinal)
             ? text
-            : Number(silos)?.ToString(CultureInfo.InvariantCulture),
+            : IntegerOption.Parse(silos, "--silos", 1, 32)?.ToString(CultureInfo.InvariantCulture),
     };
 
-    private readonly Option<int?> _port = new("--port")
-    {
-        Description = "The dashboard's port. Default: a free one.",
-        HelpName = "PORT",
-        CustomParser = IntegerParser.OptionalInRange("--port", 1, 65_535),
-    };
+    private readonly NullableIntegerOption _port = new(
+        "--port", "PORT", min: 1, max: 65_535, "The dashboard's port. Default: a free one.");
 
-    private readonly Option<int?> _sqlPort = new("--sql-port")
-    {
-        Description = "The port for PostgreSQL clients such as psql. Default: off.",
-        HelpName = "PORT",
-        CustomParser = IntegerParser.OptionalInRange("--sql-port", 1, 65_535),
-    };
+    private readonly NullableIntegerOption _sqlPort = new(
+        "--sql-port", "PORT", min: 1, max: 65_535, "The port for PostgreSQL clients such as psql. Default: off.");
 
     private readonly Option<bool> _noTour = new("--no-tour") { Description = "Do not start the tour." };
 
