@@ -1,4 +1,5 @@
 using Cluster.Dashboard.Access;
+using Microsoft.AspNetCore.Http.Features;
 using Scalar.AspNetCore;
 
 namespace Cluster.Dashboard.Api;
@@ -33,5 +34,16 @@ internal static class ApiEndpoints
             .HideClientButton()
             .HideModels()
             .HideDeveloperTools());
+    }
+
+    /// <summary>
+    /// Reads the name that follows <paramref name="path"/>. Routing decodes %25 but not %2F, so only the raw target distinguishes a slash
+    /// from a literal "%2F".
+    /// </summary>
+    public static string NameAfter(this HttpContext context, string path, string routed)
+    {
+        var sent = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
+        var start = sent.IndexOf(path, StringComparison.OrdinalIgnoreCase);
+        return start < 0 ? routed : Uri.UnescapeDataString(sent[(start + path.Length)..].Split('/', '?')[0]);
     }
 }

@@ -14,7 +14,6 @@ public abstract class FindingComponent<T> : FilteredComponent
     /// <summary>The page reports an unresponsive cluster well before the call itself would time out.</summary>
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private object? _foundFor;
     private Task _search = Task.CompletedTask;
@@ -35,29 +34,17 @@ public abstract class FindingComponent<T> : FilteredComponent
             Found = new(null, null, null);
     }
 
-    protected override void OnAfterRender(bool firstRender)
-    {
-        // Start here, so that prerendering does not search.
-        if (firstRender)
-            _ = PollAsync();
-    }
-
-    protected override void OnDispose()
-    {
-        _ended.Cancel();
-        _ended.Dispose();
-    }
+    protected override void OnShown() => _ = PollAsync();
 
     private async Task PollAsync()
     {
-        var ended = _ended.Token;
-        while (!ended.IsCancellationRequested)
+        while (!Closed.IsCancellationRequested)
         {
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             if (Criteria is { } sought)
             {
-                var found = await ReadAsync(sought, ended);
-                if (ended.IsCancellationRequested || !sought.Equals(Criteria))
+                var found = await ReadAsync(sought);
+                if (Closed.IsCancellationRequested || !sought.Equals(Criteria))
                     continue;
 
                 (Found, _foundFor) = (found, sought);
@@ -67,17 +54,17 @@ public abstract class FindingComponent<T> : FilteredComponent
                 await Task.WhenAny(_changed.Task, _search);
             }
 
-            await Task.WhenAny(_changed.Task, PauseAsync(Period, ended));
+            await Task.WhenAny(_changed.Task, PauseAsync(Period));
         }
     }
 
-    private async Task<Reading<T>> ReadAsync(object sought, CancellationToken ended)
+    private async Task<Reading<T>> ReadAsync(object sought)
     {
         try
         {
-            var search = FindAsync(ended);
+            var search = FindAsync(Closed);
             _search = search;
-            return new Reading<T>(await search.WaitAsync(SearchTimeout, Time, ended), Now, null);
+            return new Reading<T>(await search.WaitAsync(SearchTimeout, Time, Closed), Now, null);
         }
         catch (Exception e)
         {

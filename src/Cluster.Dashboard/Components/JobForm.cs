@@ -1,5 +1,3 @@
-using Cluster.Data;
-
 namespace Cluster.Dashboard.Components;
 
 /// <summary>The raw input of the form that starts a job.</summary>
@@ -80,7 +78,15 @@ internal sealed class JobForm
 
     private string? OutputPath => string.IsNullOrWhiteSpace(Output) ? null : Output.Trim();
 
-    public JobOptions ToOptions() => IsOwn ? OwnJob() : WordCount();
+    public JobOptions ToOptions() => (IsOwn ? OwnJob() : (JobOptions)WordCount()) with
+    {
+        Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : Encoding.Trim(),
+        Top = Top,
+        Output = OutputPath,
+        Format = Format,
+        SplitBytes = (long)SplitKib * BytesPerKib,
+        Partitions = Partitions,
+    };
 
     private static string KeyOf(string setting) => setting[..setting.IndexOf('=', StringComparison.Ordinal)];
 
@@ -94,29 +100,17 @@ internal sealed class JobForm
     private MapReduceOptions OwnJob() => new()
     {
         Paths = PathList,
-        Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : Encoding.Trim(),
         Assembly = string.IsNullOrWhiteSpace(Assembly) ? null : Assembly.Trim(),
         Mapper = Mapper!.Trim(),
         Reducer = Reducer!.Trim(),
         Settings = SettingLines.ToDictionary(KeyOf, line => line[(KeyOf(line).Length + 1)..], StringComparer.Ordinal),
-        Top = Top,
-        Output = OutputPath,
-        Format = Format,
-        SplitBytes = (long)SplitKib * BytesPerKib,
-        Partitions = Partitions,
     };
 
     private WordCountOptions WordCount() => new()
     {
         Paths = PathList,
-        Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : Encoding.Trim(),
         Words = Words,
         FoldCase = FoldCase,
         StopWords = (StopWords ?? "").Split([' ', ',', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries),
-        Top = Top,
-        Output = OutputPath,
-        Format = Format,
-        SplitBytes = (long)SplitKib * BytesPerKib,
-        Partitions = Partitions,
     };
 }

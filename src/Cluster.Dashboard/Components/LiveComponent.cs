@@ -4,10 +4,9 @@ using Microsoft.AspNetCore.Components;
 namespace Cluster.Dashboard.Components;
 
 /// <summary>A component that rerenders whenever the live state changes.</summary>
-public abstract class LiveComponent : ComponentBase, IDisposable
+public abstract class LiveComponent : ClosableComponent
 {
     private int _isQueued;
-    private volatile bool _isDisposed;
 
     [Inject]
     internal LiveState Live { get; set; } = null!;
@@ -20,41 +19,33 @@ public abstract class LiveComponent : ComponentBase, IDisposable
 
     internal DateTimeOffset Now => Time.GetUtcNow();
 
-    public void Dispose()
-    {
-        _isDisposed = true;
-        Live.Changed -= Redraw;
-        Browser.Returned -= Redraw;
-        OnDispose();
-        GC.SuppressFinalize(this);
-    }
-
     protected override void OnInitialized()
     {
         Live.Changed += Redraw;
         Browser.Returned += Redraw;
+        Closed.Register(() =>
+        {
+            Live.Changed -= Redraw;
+            Browser.Returned -= Redraw;
+        });
     }
 
-    protected virtual void OnDispose()
+    /// <summary>Waits for one period, and then until the browser is connected. Returns early when the component closes.</summary>
+    protected async Task PauseAsync(TimeSpan period)
     {
-    }
-
-    /// <summary>Waits for one period, and then until the browser is connected. Returns without throwing on cancellation.</summary>
-    protected async Task PauseAsync(TimeSpan period, CancellationToken cancellationToken)
-    {
-        await Task.Delay(period, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Browser.WaitAsync(cancellationToken);
+        await Task.Delay(period, Time, Closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Browser.WaitAsync(Closed);
     }
 
     /// <summary>Queues one render for all changes since the last one. Callable from any thread.</summary>
     protected void Redraw()
     {
-        if (!_isDisposed && Browser.IsUp && Interlocked.Exchange(ref _isQueued, 1) == 0)
+        if (!Closed.IsCancellationRequested && Browser.IsUp && Interlocked.Exchange(ref _isQueued, 1) == 0)
         {
             _ = InvokeAsync(() =>
             {
                 Volatile.Write(ref _isQueued, 0);
-                if (!_isDisposed)
+                if (!Closed.IsCancellationRequested)
                     StateHasChanged();
             });
         }

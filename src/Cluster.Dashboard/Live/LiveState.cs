@@ -1,3 +1,8 @@
+using Cluster.Locks;
+using Cluster.Registers;
+using Cluster.Sagas;
+using Cluster.Transactions;
+
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
@@ -35,19 +40,19 @@ internal sealed class LiveState
     public LiveValue<RegisterPicture> Registers { get; }
 
     /// <summary>Polled on demand for open pages.</summary>
-    public LiveValue<TransactionPicture> Transactions { get; }
+    public LiveValue<TransactionStatistics> Transactions { get; }
 
     /// <summary>Polled on demand for open pages.</summary>
     public IReadOnlyDictionary<Capability, LiveValue<Capability.State>> Capabilities { get; }
 
-    public TransactionHistory TransactionHistory { get; } = new();
+    public History<TransactionStatistics, TransactionSample> TransactionHistory { get; } = new(TransactionSample.Between);
 
-    public RegisterHistory RegisterHistory { get; } = new();
+    public History<RegisterStatistics, RegisterSample> RegisterHistory { get; } = new(RegisterSample.Between);
 
     /// <summary>Polled on demand for open pages.</summary>
-    public LiveValue<SagaPicture> Sagas { get; }
+    public LiveValue<IReadOnlyList<SagaKind>> Sagas { get; }
 
-    public LockHistory LockHistory { get; } = new();
+    public History<LockStatistics, LockSample> LockHistory { get; } = new(LockSample.Between);
 
     public SiloHistory SiloHistory { get; } = new();
 

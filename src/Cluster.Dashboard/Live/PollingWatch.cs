@@ -23,12 +23,11 @@ internal abstract partial class PollingWatch<T>(
     /// <summary>Whether a reading is cheap enough to start while one that timed out is still running.</summary>
     protected virtual bool AllowsOverlap => false;
 
-    /// <summary>Polls until the result is disposed.</summary>
-    public IDisposable Subscribe()
+    /// <summary>Polls until the page is closed.</summary>
+    public void Subscribe(CancellationToken closed)
     {
-        var subscription = _pages.Add();
+        closed.Register(_pages.Add().Dispose);
         Refresh();
-        return subscription;
     }
 
     /// <summary>Reads now, for a page that has just changed something.</summary>

@@ -49,9 +49,7 @@ internal static class JobEndpoints
         [Description("Only jobs that were accepted before this time.")] DateTimeOffset? to = null,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MaxListed)
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-
+        ListParameters.CheckLimit(limit, MaxListed);
         var filter = new JobFilter { Text = search, State = state, Kind = kind, From = from, To = to };
         return TypedResults.Ok((await view.FindJobsAsync(cluster.Client.Data, filter, limit, cancellationToken)).Jobs);
     }

@@ -3,7 +3,6 @@ using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Locks;
 using Cluster.Shared;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
@@ -46,15 +45,15 @@ internal static class LockEndpoints
 
     private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireAsync(
         [Description(NameIs)] string name, AcquireLock? request, HttpContext context, ClusterConnection cluster) =>
-        LeaseAsync(NameOf(context, name), LockMode.Exclusive, request ?? new(), context, cluster);
+        LeaseAsync(context.NameAfter(Path, name), LockMode.Exclusive, request ?? new(), context, cluster);
 
     private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireSharedAsync(
         [Description(NameIs)] string name, AcquireLock? request, HttpContext context, ClusterConnection cluster) =>
-        LeaseAsync(NameOf(context, name), LockMode.Shared, request ?? new(), context, cluster);
+        LeaseAsync(context.NameAfter(Path, name), LockMode.Shared, request ?? new(), context, cluster);
 
     private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquirePermitsAsync(
         [Description(NameIs)] string name, AcquirePermits request, HttpContext context, ClusterConnection cluster) =>
-        LeaseAsync(NameOf(context, name), LockMode.Permits, request, context, cluster);
+        LeaseAsync(context.NameAfter(Path, name), LockMode.Permits, request, context, cluster);
 
     private static async Task<Results<Ok<LockHeld>, ProblemHttpResult>> LeaseAsync(
         string name, LockMode mode, AcquireLock request, HttpContext context, ClusterConnection cluster)
@@ -74,7 +73,7 @@ internal static class LockEndpoints
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         return await cluster.Client.Locks.RenewLeaseAsync(name, request.Lease, cancellationToken) is { } lease
             ? TypedResults.Ok(LockHeld.From(name, lease))
             : TypedResults.Problem(
@@ -90,7 +89,7 @@ internal static class LockEndpoints
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        var released = await cluster.Client.Locks.ReleaseLeaseAsync(NameOf(context, name), request.Lease, cancellationToken);
+        var released = await cluster.Client.Locks.ReleaseLeaseAsync(context.NameAfter(Path, name), request.Lease, cancellationToken);
         return TypedResults.Ok(new LockReleased(released));
     }
 
@@ -103,9 +102,7 @@ internal static class LockEndpoints
         [Description("Only locks with waiters (true) or without waiters (false).")] bool? contended = null,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MaxListed)
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-
+        ListParameters.CheckLimit(limit, MaxListed);
         var locks = (search, semaphore, contended) == default
             ? await cluster.Client.Locks.ListAsync(prefix, limit, cancellationToken)
             : (await cluster.Client.Locks.FindAsync(
@@ -127,7 +124,7 @@ internal static class LockEndpoints
         [Description(SemaphoreIs)] bool semaphore = false,
         CancellationToken cancellationToken = default)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         return await cluster.Client.Locks.DescribeAsync(name, semaphore, cancellationToken) is { } status
             ? TypedResults.Ok(LockInUse.From(status))
             : TypedResults.Problem($"The lock {name} has no holder or waiter.", statusCode: StatusCodes.Status404NotFound);
@@ -145,20 +142,12 @@ internal static class LockEndpoints
         if (string.IsNullOrWhiteSpace(request.Reason))
             throw new ArgumentException("reason is empty; the audit trail requires one.");
 
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var by = AccessUsers.NameOf(context.User, request.By, $"HTTP API, {context.Connection.RemoteIpAddress}");
         var broken = await cluster.Client.Locks.BreakAsync(name, request.Reason, by, semaphore, cancellationToken);
         watch.Refresh();
         return broken is not null
             ? TypedResults.Ok(BrokenLock.From(broken))
             : TypedResults.Problem($"The lock {name} has no holder; nothing was broken.", statusCode: StatusCodes.Status409Conflict);
-    }
-
-    /// <summary>Routing decodes %25 but not %2F, so only the raw target distinguishes a slash from a literal "%2F".</summary>
-    private static string NameOf(HttpContext context, string routed)
-    {
-        var sent = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
-        var start = sent.IndexOf(Path, StringComparison.OrdinalIgnoreCase);
-        return start < 0 ? routed : Uri.UnescapeDataString(sent[(start + Path.Length)..].Split('/', '?')[0]);
     }
 }

@@ -31,7 +31,7 @@ internal static partial class RegisterEndpoints
     private static async Task<Results<Ok<RegisterLeased>, ProblemHttpResult>> LeaseAsync(
         [Description(NameIs)] string name, LeaseRegister request, HttpContext context, ClusterConnection cluster, CancellationToken cancel)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var lease = cluster.Client.Registers.CreateManualLease(request.Duration);
         if (Expected(context) is not { } expected)
             await lease.WriteAsync(name, request.Value, cancel);
@@ -50,7 +50,7 @@ internal static partial class RegisterEndpoints
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var held = cluster.Client.Registers.GetManualLease(lease);
         return await held.RenewAsync(name, cancellationToken) ? TypedResults.Ok(RegisterLeased.From(name, held)) : Gone(name, lease);
     }
@@ -62,7 +62,7 @@ internal static partial class RegisterEndpoints
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var held = cluster.Client.Registers.GetManualLease(lease);
         return await held.DeleteAsync(name, cancellationToken) ? TypedResults.NoContent() : Gone(name, lease);
     }

@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using Cluster.Dashboard.Live;
 using Cluster.Registers;
 using Cluster.Shared;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Primitives;
 
@@ -69,9 +68,7 @@ internal static partial class RegisterEndpoints
         [Description("The maximum number of results, 1 to 10,000.")] int limit = 1000,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MaxListed)
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-
+        ListParameters.CheckLimit(limit, MaxListed);
         var registers = await cluster.Client.Registers.ListAsync(prefix, limit, cancellationToken);
         return TypedResults.Ok<IReadOnlyList<RegisterInUse>>([.. registers.Select(RegisterInUse.From)]);
     }
@@ -80,7 +77,7 @@ internal static partial class RegisterEndpoints
         [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null,
         CancellationToken cancellationToken = default)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var operation = Operation(context, level);
         var read = await cluster.Client.Registers.Get<AnyValue>(name).ReadAsync(operation.Level, cancellationToken);
         Answer(context, read.Version, operation.Session);
@@ -101,7 +98,7 @@ internal static partial class RegisterEndpoints
         [Description(NameIs)] string name, WriteRegister request, HttpContext context, ClusterConnection cluster,
         [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var operation = Operation(context, level);
         var register = cluster.Client.Registers.Get<string?>(name);
         if (Expected(context) is not { } expected)
@@ -119,7 +116,7 @@ internal static partial class RegisterEndpoints
         [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null,
         CancellationToken cancellationToken = default)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         var operation = Operation(context, level);
         var register = cluster.Client.Registers.Get<AnyValue>(name);
         if (Expected(context) is { } expected)
@@ -164,7 +161,7 @@ internal static partial class RegisterEndpoints
             ? Version(version)
             : (RegisterVersion?)null;
         return TypedResults.ServerSentEvents(
-            WatchAsync(cluster.Client.Registers.Get<AnyValue>(NameOf(context, name)), known, cancellationToken));
+            WatchAsync(cluster.Client.Registers.Get<AnyValue>(context.NameAfter(Path, name)), known, cancellationToken));
     }
 
     private static async IAsyncEnumerable<SseItem<RegisterRead>> WatchAsync(
@@ -200,7 +197,7 @@ internal static partial class RegisterEndpoints
         [Description("The register's type.")] RegisterType type = RegisterType.Value,
         CancellationToken cancellationToken = default)
     {
-        name = NameOf(context, name);
+        name = context.NameAfter(Path, name);
         return await cluster.Client.Registers.DescribeAsync(name, type, cancellationToken) is { } status
             ? TypedResults.Ok(RegisterInUse.From(status))
             : TypedResults.Problem($"No replica has a register {name} of type {type}.", statusCode: StatusCodes.Status404NotFound);
@@ -280,12 +277,4 @@ internal static partial class RegisterEndpoints
     }
 
     private static StringValues ETag(RegisterVersion version) => $"\"{version}\"";
-
-    /// <summary>Routing decodes %25 but not %2F, so only the raw target distinguishes a slash from a literal "%2F".</summary>
-    private static string NameOf(HttpContext context, string routed)
-    {
-        var sent = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
-        var start = sent.IndexOf(Path, StringComparison.OrdinalIgnoreCase);
-        return start < 0 ? routed : Uri.UnescapeDataString(sent[(start + Path.Length)..].Split('/', '?')[0]);
-    }
 }

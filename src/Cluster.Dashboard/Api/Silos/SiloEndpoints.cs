@@ -10,7 +10,7 @@ internal static class SiloEndpoints
     public static void MapSilos(this IEndpointRouteBuilder api)
     {
         api.MapGet("/silos", ListAsync).WithTags("Silos").WithName("ListSilos")
-            .WithSummary("List the silos with their state and loadselves report them")
+            .WithSummary("List the silos with their state and load")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/scaling", AdviseScalingAsync).WithTags("Silos").WithName("AdviseScaling")
             .WithSummary("Get the recommended number of silos; poll about every 15 s to autoscale")

@@ -2,7 +2,7 @@ namespace Cluster.Dashboard.Live;
 
 /// <summary>Reads the locks, their waits and their statistics.</summary>
 internal sealed class LockWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<LockWatch> logger)
-    : PollingWatch<LockPicture>(cluster, live.Locks, LockHistory.Capacity, time, logger)
+    : PollingWatch<LockPicture>(cluster, live.Locks, History.Capacity, time, logger)
 {
     /// <summary>The maximum number of locks in a reading.</summary>
     public const int MaxListed = 1000;

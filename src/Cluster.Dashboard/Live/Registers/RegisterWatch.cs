@@ -4,7 +4,7 @@ namespace Cluster.Dashboard.Live;
 
 /// <summary>Reads the registers, their statistics and the state of a partition drill.</summary>
 internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<RegisterWatch> logger)
-    : PollingWatch<RegisterPicture>(cluster, live.Registers, RegisterHistory.Capacity, time, logger)
+    : PollingWatch<RegisterPicture>(cluster, live.Registers, History.Capacity, time, logger)
 {
     /// <summary>The maximum number of registers in a reading.</summary>
     public const int MaxListed = 500;

@@ -1,9 +1,11 @@
+using Cluster.Sagas;
+
 namespace Cluster.Dashboard.Live;
 
 /// <summary>Reads which sagas can be started.</summary>
 internal sealed class SagaWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<SagaWatch> logger)
-    : PollingWatch<SagaPicture>(cluster, live.Sagas, keptReadings: 0, time, logger)
+    : PollingWatch<IReadOnlyList<SagaKind>>(cluster, live.Sagas, keptReadings: 0, time, logger)
 {
-    protected override async Task<SagaPicture> ReadAsync(ClusterClient client, CancellationToken cancellationToken) =>
-        new(await client.Sagas.ListKindsAsync(cancellationToken));
+    protected override async Task<IReadOnlyList<SagaKind>> ReadAsync(ClusterClient client, CancellationToken cancellationToken) =>
+        await client.Sagas.ListKindsAsync(cancellationToken);
 }
