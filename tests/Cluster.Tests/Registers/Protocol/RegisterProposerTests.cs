@@ -95,6 +95,24 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
+    public void Write_ThatAnotherProposerFinished_ReachesWeakerReaders()
+    {
+        var (writer, other) = (_harness.AddProposer(), _harness.AddProposer());
+        writer.Write([7]);
+        _harness.RunRound();
+        _harness.Cut.UnionWith(["silo-2", "silo-3"]);
+        _harness.RunRound();
+        _harness.Cut.Clear();
+
+        var unchanged = other.Update(_ => null);
+        _harness.RunUntilDone(unchanged);
+        _harness.RunRound();
+
+        Assert.Equal([7], unchanged.Result!.Value!);
+        Assert.All(_harness.Configuration.Members, member => Assert.Equal([7], _harness[member.Name].Peek("r").Current.Value ?? []));
+    }
+
+    [Fact]
     public void Write_InAShardThatRestartedEmpty_HasAVersionAboveAllThatWereLost()
     {
         var proposer = _harness.AddProposer();

@@ -150,7 +150,9 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     private void OnOtherChosen()
     {
+        // Weaker reads and listings see only decided values, and this batch may make no proposal that would tell the replicas.
         _known = _other!.Result;
+        Proposer.Announce(new CommitRequest(Epoch, Proposer.Register, _ballot, _known.Version));
         if (_ownProposal is null)
         {
             ProposeOwn(isGuarded: false);
