@@ -1,3 +1,5 @@
+using Xunit.Sdk;
+
 namespace Cluster.TestKit;
 
 /// <summary>Polls for a condition, with a generous timeout for slow test machines.</summary>
@@ -27,7 +29,8 @@ public static class Eventually
             var found = await find();
             if (isRight(found))
                 return found;
-            Assert.False(limit.IsCancellationRequested, $"Timed out after {Limit} waiting for a matching value; the last was {found}.");
+            if (limit.IsCancellationRequested)
+                Assert.Fail($"Timed out after {Limit} waiting for a matching value; the last was {ArgumentFormatter.Format(found)}.");
             await Task.Delay(TimeSpan.FromMilliseconds(20));
         }
     }

@@ -3,6 +3,8 @@ using Cluster.Registers.Protocol;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Hosting;
 using Cluster.Silo.Transactions.Protocol;
+using Cluster.Transactions.Calling;
+using Orleans.Core.Internal;
 
 namespace Cluster.Tests.Longevity;
 
@@ -19,13 +21,7 @@ public sealed class ClearedStateTests
         await Eventually.TrueAsync(async () => (await ReadAllAsync()).All(record => record.Committed.IsEmpty), "the commits are forgotten");
         await Task.WhenAll(orders.Select(order => aging.Client.Transactions.RunAsync(_ => order.CloseAsync(), null, Token)));
 
-        await Eventually.GivesAsync(
-            async () =>
-            {
-                await aging.DeactivateGrainsAsync();
-                return await aging.ListReservedAsync(ParticipantStore.Prefix);
-            },
-            names => names is [ParticipantStore.Prefix + EpochFloor.Name]);
+        await UntilOnlyTheFloorIsLeftAsync(aging);
 
         async Task<IEnumerable<ParticipantRecord>> ReadAllAsync()
         {
@@ -45,13 +41,22 @@ public sealed class ClearedStateTests
 
         Assert.Empty(await aging.Client.Transactions.ReadAsync(_ => order.ReadAsync(), null, Token));
 
-        await Eventually.GivesAsync(
-            async () =>
-            {
-                await aging.DeactivateGrainsAsync();
-                return await aging.ListReservedAsync(ParticipantStore.Prefix);
-            },
-            names => names is [ParticipantStore.Prefix + EpochFloor.Name]);
+        await UntilOnlyTheFloorIsLeftAsync(aging);
+    }
+
+    [LongFact]
+    public async Task Activations_ThatEndWhileTheyTakeOver_LeaveNoRecord()
+    {
+        await using var aging = await AgingCluster.StartAsync(1);
+        var orders = Enumerable.Range(0, 50).Select(number => aging.Client.Grains.GetGrain<IShortOrderGrain>($"{number}"));
+
+        await Task.WhenAll(orders.Select(async order =>
+        {
+            await order.AsReference<ITransactionParticipantExtension>().WakeAsync();
+            await order.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
+        }));
+
+        await UntilOnlyTheFloorIsLeftAsync(aging);
     }
 
     [LongFact]
@@ -99,4 +104,12 @@ public sealed class ClearedStateTests
             return reply.Value is null ? null : ParticipantRecordCodec.DecodeStamp(reply.Value).Epoch;
         }
     }
+
+    private static Task<string[]> UntilOnlyTheFloorIsLeftAsync(AgingCluster aging) => Eventually.GivesAsync(
+        async () =>
+        {
+            await aging.DeactivateGrainsAsync();
+            return await aging.ListReservedAsync(ParticipantStore.Prefix);
+        },
+        names => names is [ParticipantStore.Prefix + EpochFloor.Name]);
 }

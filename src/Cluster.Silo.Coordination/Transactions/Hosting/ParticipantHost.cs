@@ -50,9 +50,13 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
 
         if (Volatile.Read(ref _participant) is null)
+        {
             _ = LoadAndDoAsync(participant => participant.Receive(from, request, Now));
-        else
-            Do(participant => participant.Receive(from, request, Now), request);
+            return;
+        }
+
+        Do(participant => participant.Receive(from, request, Now), request);
+        RetireAgainIfLate();
     }
 
     /// <summary>
@@ -141,7 +145,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             _isRetired = true;
             if (_participant is null || _participant.IsStopped)
                 return;
-            _settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            if (_settled is not { Task.IsCompleted: false })
+                _settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             settled = _settled.Task;
         }
 
@@ -182,6 +187,14 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
 
         Do(step);
+        RetireAgainIfLate();
+    }
+
+    /// <summary>A takeover or a request may finish after the activation has ended. No later step would then clean up its record.</summary>
+    private void RetireAgainIfLate()
+    {
+        if (Volatile.Read(ref _isRetired))
+            RetireAsync(CancellationToken.None).Ignore();
     }
 
     private void Do(Action<TransactionParticipant> step, ParticipantRequest? request = null)
