@@ -96,7 +96,8 @@ public sealed class ReleasedProgramTests
         builder.UseOrleansClient(client => client.UseConnectionRetryFilter((_, _) => Task.FromResult(false)));
         using var host = builder.Build();
 
-        await Assert.ThrowsAsync<SiloUnavailableException>(() => host.StartAsync(Token));
+        // The kind depends on whether Orleans has counted the connection as open when the silo closes it.
+        await Assert.ThrowsAnyAsync<OrleansException>(() => host.StartAsync(Token));
 
         await Eventually.TrueAsync(() => silos.Silos[0].Output.Contains("states no protocol", StringComparison.Ordinal), "it is logged");
     }

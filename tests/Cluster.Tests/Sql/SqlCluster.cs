@@ -1,5 +1,6 @@
 using Cluster.Silo;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Messaging;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -60,7 +61,10 @@ public class SqlCluster : IAsyncLifetime
         }
 
         if (HasDeadlines)
+        {
+            builder.ConfigureSilo((_, silo) => ProtocolFilter.AddTo(silo));
             builder.ConfigureClient(client => client.Services.AddCluster(client.Configuration));
+        }
 
         builder.ConfigureSilo((_, silo) => Services(silo.Services));
         Silos = builder.Build();
