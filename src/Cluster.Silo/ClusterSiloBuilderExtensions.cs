@@ -6,7 +6,6 @@ using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Silo;
 using Cluster.Silo.Backup;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;

@@ -11,7 +11,7 @@ namespace Cluster.Formats;
 /// A sheet of an Excel workbook, as CSV in UTF-8: commas, decimal points, ISO dates and quoted text.
 /// Error cells are empty. Rows are converted as they are read; only the workbook's shared strings are held in memory.
 /// </summary>
-internal sealed class WorkbookText : ReadStream
+internal sealed class WorkbookText : RowText
 {
     /// <summary>The limit for each part of a workbook that is loaded whole, uncompressed.</summary>
     private const long MaxLoadedBytes = 256L << 20;
@@ -23,7 +23,6 @@ internal sealed class WorkbookText : ReadStream
     private readonly string _path;
     private readonly (int First, int Last) _columns;
     private readonly StringBuilder _row = new();
-    private ReadOnlyMemory<byte> _pending;
 
     // ExcelDataReader asks for Windows-1252, which .NET does not have by default.
     static WorkbookText() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
@@ -98,19 +97,6 @@ internal sealed class WorkbookText : ReadStream
         }
     }
 
-    public override int Read(Span<byte> buffer)
-    {
-        var length = 0;
-        while (length < buffer.Length && (!_pending.IsEmpty || NextRow()))
-        {
-            var count = Math.Min(_pending.Length, buffer.Length - length);
-            _pending.Span[..count].CopyTo(buffer[length..]);
-            _pending = _pending[count..];
-            length += count;
-        }
-        return length;
-    }
-
     protected override void Dispose(bool disposing)
     {
         if (disposing)
@@ -173,12 +159,12 @@ internal sealed class WorkbookText : ReadStream
         return (first, last);
     }
 
-    private bool NextRow()
+    protected override string? NextRow()
     {
         try
         {
             if (!_reader.Read())
-                return false;
+                return null;
         }
         catch (Exception e) when (IsDamage(e))
         {
@@ -188,8 +174,7 @@ internal sealed class WorkbookText : ReadStream
         _row.Clear();
         for (var column = _columns.First; column <= _columns.Last; column++)
             _row.Append(Cell(column)).Append(column < _columns.Last ? ',' : '\n');
-        _pending = Encoding.UTF8.GetBytes(_row.ToString());
-        return true;
+        return _row.ToString();
     }
 
     private string Cell(int column) => _reader.GetValue(column) switch

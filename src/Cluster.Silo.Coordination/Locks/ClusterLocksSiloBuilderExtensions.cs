@@ -21,14 +21,10 @@ public static class ClusterLocksSiloBuilderExtensions
     public static ISiloBuilder AddClusterLocks(this ISiloBuilder builder, Action<ClusterLocksOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(LockHost)))
+        if (!builder.BeginFeature<ClusterLocksOptions, LockHost>(ClusterLocksOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterLocksOptions>(builder.Configuration, ClusterLocksOptions.SectionName);
-        services.TryAddSingleton(TimeProvider.System);
+        var services = builder.Services;
         services.TryAddSingleton<Links>();
         services.TryAddSingleton<BackgroundClock>();
         services.AddSingleton<LockHost>();

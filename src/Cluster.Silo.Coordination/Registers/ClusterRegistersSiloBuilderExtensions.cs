@@ -26,13 +26,10 @@ public static class ClusterRegistersSiloBuilderExtensions
     public static ISiloBuilder AddClusterRegisters(this ISiloBuilder builder, Action<ClusterRegistersOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(ReplicaStorage)))
+        if (!builder.BeginFeature<ClusterRegistersOptions, ReplicaStorage>(ClusterRegistersOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterRegistersOptions>(builder.Configuration, ClusterRegistersOptions.SectionName);
+        var services = builder.Services;
         services.AddOptions<ClusterRegistersOptions>().PostConfigure<IOptions<ClusterOptions>>((registers, cluster) =>
         {
             if (registers.Folder is null && SiloFolders.ConfiguredDataFolder(builder.Configuration) is null)
@@ -41,7 +38,6 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton(provider =>
             new SiloFolders(provider.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.Folder, builder.Configuration));
         services.AddClusterRegisters(builder.Configuration);
-        services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();
         services.AddLifecycleParticipant<ReplicaStorage>();
         services.AddLifecycleParticipant<RegisterHandOver>();

@@ -21,14 +21,10 @@ public static class ClusterSagasSiloBuilderExtensions
     public static ISiloBuilder AddClusterSagas(this ISiloBuilder builder, Action<ClusterSagasOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(SagaServices)))
+        if (!builder.BeginFeature<ClusterSagasOptions, SagaServices>(ClusterSagasOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterSagasOptions>(builder.Configuration, ClusterSagasOptions.SectionName);
-        services.TryAddSingleton(TimeProvider.System);
+        var services = builder.Services;
         services.AddMetrics();
         services.AddSingleton<SagaTelemetry>();
         services.AddSingleton<SagaCatalog>();

@@ -1,6 +1,5 @@
 using Cluster;
 using Cluster.Silo;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Sagas.Hosting;
 using Cluster.Silo.Transactions.Hosting;
@@ -27,15 +26,11 @@ public static class ClusterTransactionsSiloBuilderExtensions
     public static ISiloBuilder AddClusterTransactions(this ISiloBuilder builder, Action<ClusterTransactionsOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-        if (services.Any(service => service.ServiceType == typeof(ParticipantHosts)))
+        if (!builder.BeginFeature<ClusterTransactionsOptions, ParticipantHosts>(ClusterTransactionsOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterTransactionsOptions>(builder.Configuration, ClusterTransactionsOptions.SectionName);
+        var services = builder.Services;
         builder.AddClusterRegisters();
-        services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<ParticipantHosts>();
         services.AddSingleton<ILocalParticipants>(provider => provider.GetRequiredService<ParticipantHosts>());
         services.AddSingleton(provider => new TransactionJournal(

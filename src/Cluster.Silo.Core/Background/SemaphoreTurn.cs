@@ -5,7 +5,7 @@ internal readonly struct SemaphoreTurn(SemaphoreSlim semaphore) : IDisposable
 {
     public static async ValueTask<SemaphoreTurn> TakeAsync(SemaphoreSlim semaphore, CancellationToken cancellationToken = default)
     {
-        await semaphore.WaitAsync(cancellationToken);
+        await semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         return new SemaphoreTurn(semaphore);
     }
 

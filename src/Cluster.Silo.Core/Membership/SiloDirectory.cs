@@ -1,5 +1,4 @@
 using Cluster.Membership;
-using Cluster.Silo.Compute;
 using Orleans.Concurrency;
 using Orleans.Runtime;
 

@@ -1,4 +1,4 @@
-namespace Cluster.Silo.Compute;
+namespace Cluster.Silo;
 
 /// <summary>The retry policy for calls to a silo. By default, a call is retried for as long as the silo is active.</summary>
 internal sealed record CallRetries

@@ -1,7 +1,7 @@
 using Orleans.Runtime.Services;
 using Orleans.Services;
 
-namespace Cluster.Silo.Compute;
+namespace Cluster.Silo;
 
 /// <summary>Calls the grain service <typeparamref name="THost"/> of a given silo. A call reaches that incarnation or fails.</summary>
 internal sealed class SiloCalls<THost>(IServiceProvider services, IClusterMembershipService membership, TimeProvider time)

@@ -25,15 +25,10 @@ public static class ClusterDataSiloBuilderExtensions
     public static ISiloBuilder AddClusterData(this ISiloBuilder builder, Action<ClusterDataOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-
-        if (services.Any(service => service.ServiceType == typeof(WorkerSet)))
+        if (!builder.BeginFeature<ClusterDataOptions, WorkerSet>(ClusterDataOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterDataOptions>(builder.Configuration, ClusterDataOptions.SectionName);
-        services.TryAddSingleton(TimeProvider.System);
+        var services = builder.Services;
         services.AddMetrics();
         builder.AddClusterFiles();
         services.AddSingleton<WorkerSet>();

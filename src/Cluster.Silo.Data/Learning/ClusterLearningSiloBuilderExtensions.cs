@@ -3,7 +3,6 @@ using Cluster.Learning.Running;
 using Cluster.Learning.Serving;
 using Cluster.Learning.Training;
 using Cluster.Silo;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Graphs;
 using Cluster.Silo.Messaging;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,15 +21,10 @@ public static class ClusterLearningSiloBuilderExtensions
     public static ISiloBuilder AddClusterLearning(this ISiloBuilder builder, Action<ClusterLearningOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-
-        if (services.Any(service => service.ServiceType == typeof(LearningServices)))
+        if (!builder.BeginFeature<ClusterLearningOptions, LearningServices>(ClusterLearningOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterLearningOptions>(builder.Configuration, ClusterLearningOptions.SectionName);
-        services.TryAddSingleton(TimeProvider.System);
+        var services = builder.Services;
         builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();
         services.AddSingleton<SiloCalls<ILearningHost>>();

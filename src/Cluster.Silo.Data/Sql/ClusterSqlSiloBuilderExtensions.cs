@@ -1,6 +1,5 @@
 using Cluster;
 using Cluster.Silo;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
@@ -22,15 +21,10 @@ public static class ClusterSqlSiloBuilderExtensions
     public static ISiloBuilder AddClusterSql(this ISiloBuilder builder, Action<ClusterSqlOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var services = builder.Services;
-        if (configure is not null)
-            services.Configure(configure);
-
-        if (services.Any(service => service.ServiceType == typeof(QueryWorkers)))
+        if (!builder.BeginFeature<ClusterSqlOptions, QueryWorkers>(ClusterSqlOptions.SectionName, configure))
             return builder;
 
-        services.AddSection<ClusterSqlOptions>(builder.Configuration, ClusterSqlOptions.SectionName);
-        services.TryAddSingleton(TimeProvider.System);
+        var services = builder.Services;
         builder.AddClusterFiles();
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();

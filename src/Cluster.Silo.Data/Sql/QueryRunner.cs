@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cluster.Formats;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;

@@ -1,5 +1,4 @@
 using Cluster.Silo;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Files;
 using Cluster.Silo.Health;
 using Cluster.Silo.Stores;

@@ -59,16 +59,8 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         var entry = node.Value;
         try
         {
-            await entry.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
-            try
-            {
-                await FillAsync(store, entry, part, cancellationToken).ConfigureAwait(false);
-            }
-            finally
-            {
-                entry.Turn.Release();
-            }
-
+            using var turn = await SemaphoreTurn.TakeAsync(entry.Turn, cancellationToken).ConfigureAwait(false);
+            await FillAsync(store, entry, part, cancellationToken).ConfigureAwait(false);
             return new CachedFile(entry.Copy, () => Unpin(node));
         }
         catch
@@ -161,7 +153,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
 
     private async Task DownloadAsync(FileStore store, StoredFile file, FilePiece range, string copy, CancellationToken cancellationToken)
     {
-        await _downloads.WaitAsync(cancellationToken).ConfigureAwait(false);
+        using var turn = await SemaphoreTurn.TakeAsync(_downloads, cancellationToken).ConfigureAwait(false);
         try
         {
             using var source = await store.OpenAsync(file, range.Start, range.End - range.Start, cancellationToken).ConfigureAwait(false);
@@ -175,10 +167,6 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
             throw new StoreException(
                 $"{store.PathOf(file.Key)} cannot be cached: {e.Message}. Check the disk of {ClusterFilesOptions.SectionName}:CacheFolder.",
                 e);
-        }
-        finally
-        {
-            _downloads.Release();
         }
     }
 

@@ -1,4 +1,3 @@
-using Cluster.Silo.Compute;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Services;

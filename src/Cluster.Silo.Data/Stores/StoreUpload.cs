@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Stores;
 
@@ -6,7 +7,7 @@ namespace Cluster.Silo.Stores;
 /// Writes a file of any size with one part in memory. Readers see the old file until <see cref="CommitAsync"/>. Disposing the stream
 /// before that discards what was written.
 /// </summary>
-internal sealed class StoreUpload(FileStore store, string key, CancellationToken lifetime) : Stream
+internal sealed class StoreUpload(FileStore store, string key, CancellationToken lifetime) : ForwardStream
 {
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(10);
 
@@ -24,10 +25,6 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
 
     /// <summary>The ID of the upload. Null while the content fits one part, which a single request writes.</summary>
     public string? Id { get; private set; }
-
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
 
     public override bool CanWrite => !_isPrepared && !_isDisposed;
 
@@ -81,16 +78,6 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         await store.PutAsync(key, Part, lifetime).ConfigureAwait(false);
         return _committed = await store.FindWrittenAsync(key, lifetime).ConfigureAwait(false);
     }
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     public override async ValueTask DisposeAsync()
     {

@@ -1,4 +1,3 @@
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Statements;

@@ -1,5 +1,4 @@
 using Cluster.Membership;
-using Cluster.Silo.Compute;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime;
 

@@ -103,14 +103,9 @@ internal static class LockEndpoints
         CancellationToken cancellationToken = default)
     {
         ListParameters.CheckLimit(limit, MaxListed);
-        var locks = (search, semaphore, contended) == default
-            ? await cluster.Client.Locks.ListAsync(prefix, limit, cancellationToken)
-            : (await cluster.Client.Locks.FindAsync(
-                new LockFilter { Prefix = prefix, Text = search, IsSemaphore = semaphore, IsWaitedFor = contended },
-                limit,
-                cancellationToken))
-                    .Locks;
-        return TypedResults.Ok<IReadOnlyList<LockInUse>>([.. locks.Select(LockInUse.From)]);
+        var filter = new LockFilter { Prefix = prefix, Text = search, IsSemaphore = semaphore, IsWaitedFor = contended };
+        var found = await cluster.Client.Locks.FindAsync(filter, limit, cancellationToken);
+        return TypedResults.Ok<IReadOnlyList<LockInUse>>([.. found.Locks.Select(LockInUse.From)]);
     }
 
     private static async Task<Ok<IReadOnlyList<BrokenLock>>> BreaksAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;

@@ -1,5 +1,4 @@
 using Cluster.Messaging;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Locks.Deadlocks;
 using Cluster.Silo.Transactions.Protocol;

@@ -1,5 +1,4 @@
 using Cluster.Registers.Protocol;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Watching;

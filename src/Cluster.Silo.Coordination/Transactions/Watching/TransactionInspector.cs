@@ -1,4 +1,3 @@
-using Cluster.Silo.Compute;
 using Cluster.Transactions;
 using Cluster.Transactions.Watching;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,3 @@
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Hosting;

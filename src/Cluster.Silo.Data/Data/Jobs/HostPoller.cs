@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
 using Microsoft.Extensions.Logging;
 

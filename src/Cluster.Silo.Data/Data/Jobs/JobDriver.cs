@@ -1,5 +1,4 @@
 using System.Runtime.ExceptionServices;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;

@@ -1,6 +1,5 @@
 using Cluster.Data.Uploads;
 using Cluster.Messaging.Hosting;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Shared;
@@ -9,11 +8,10 @@ namespace Cluster.Learning.Running;
 /// <param name="open">Opens the JSON text.</param>
 /// <param name="path">The file, for errors.</param>
 /// <param name="names">The fields, in the order of the columns.</param>
-internal sealed class JsonText(Func<Stream> open, string path, string[] names) : ReadStream
+internal sealed class JsonText(Func<Stream> open, string path, string[] names) : RowText
 {
     private readonly IEnumerator<JsonElement> _objects = Objects(open, path).GetEnumerator();
     private readonly Dictionary<string, int> _columns = names.Index().ToDictionary(name => name.Item, name => name.Index);
-    private ReadOnlyMemory<byte> _pending;
 
     /// <summary>Whether a file has a JSON extension, optionally followed by a compression extension.</summary>
     public static bool IsJson(string path) => Path.GetExtension(path).ToLowerInvariant() is var ending && ending is ".gz" or ".zst"
@@ -23,19 +21,6 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
     /// <summary>The fields that any object has, in the order in which they first occur.</summary>
     public static string[] Names(Func<Stream> open, string path, CancellationToken cancellationToken) =>
         [.. Objects(open, path, cancellationToken).SelectMany(row => row.EnumerateObject().Select(field => field.Name)).Distinct()];
-
-    public override int Read(Span<byte> buffer)
-    {
-        var length = 0;
-        while (length < buffer.Length && (!_pending.IsEmpty || NextRow()))
-        {
-            var count = Math.Min(_pending.Length, buffer.Length - length);
-            _pending.Span[..count].CopyTo(buffer[length..]);
-            _pending = _pending[count..];
-            length += count;
-        }
-        return length;
-    }
 
     protected override void Dispose(bool disposing)
     {
@@ -85,14 +70,13 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
         _ => DoubleQuotes.Around(value.ToString()),
     };
 
-    private bool NextRow()
+    protected override string? NextRow()
     {
         if (!_objects.MoveNext())
-            return false;
+            return null;
         var cells = new string?[names.Length];
         foreach (var field in _objects.Current.EnumerateObject())
             cells[_columns[field.Name]] = Cell(field.Value);
-        _pending = Encoding.UTF8.GetBytes(string.Join(',', cells) + '\n');
-        return true;
+        return string.Join(',', cells) + '\n';
     }
 }

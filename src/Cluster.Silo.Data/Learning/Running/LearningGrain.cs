@@ -1,5 +1,6 @@
 using Cluster.Graphs;
 using Cluster.Learning.Protocol;
+using Cluster.Silo;
 
 namespace Cluster.Learning.Running;
 
@@ -21,7 +22,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
     private byte[]? _upload;
     private int _uploaded;
     private byte[]? _download;
-    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _changed = new();
 
     public async Task<LearningAnswer> RunAsync(LearningTask? task, long seen, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -44,7 +45,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         }
 
         if (_answer.Version == seen)
-            await Task.WhenAny(_changed.Task, Task.Delay(wait, services.Time, cancellationToken));
+            await Task.WhenAny(_changed.Next, Task.Delay(wait, services.Time, cancellationToken));
         if (_stop.IsCancellationRequested)
         {
             // This silo is stopping, or the task was abandoned. The next call restarts it in a new activation.
@@ -151,7 +152,6 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
     private void Publish(LearningAnswer answer)
     {
         _answer = answer with { Version = _answer!.Version + 1 };
-        _changed.TrySetResult();
-        _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _changed.Raise();
     }
 }

@@ -1,6 +1,6 @@
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
-using Cluster.Silo.Compute;
+using Cluster.Silo;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Learning.Running;

@@ -1,6 +1,6 @@
 using Cluster.Formats;
 using Cluster.Learning.Training;
-using Cluster.Silo.Compute;
+using Cluster.Silo;
 
 namespace Cluster.Learning.Running;
 

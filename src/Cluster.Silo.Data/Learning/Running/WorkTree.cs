@@ -1,7 +1,7 @@
 using Cluster.Formats;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
-using Cluster.Silo.Compute;
+using Cluster.Silo;
 
 namespace Cluster.Learning.Running;
 

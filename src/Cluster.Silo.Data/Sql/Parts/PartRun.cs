@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Sql;
 

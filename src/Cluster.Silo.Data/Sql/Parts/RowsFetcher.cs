@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cluster.Silo.Compute;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Parts;

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;

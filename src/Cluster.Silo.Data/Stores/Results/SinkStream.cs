@@ -1,21 +1,11 @@
+using Cluster.Formats;
+
 namespace Cluster.Silo.Stores.Results;
 
 /// <summary>A write-only stream that forwards bytes to a delegate.</summary>
-internal sealed class SinkStream(Action<ReadOnlySpan<byte>> write) : Stream
+internal sealed class SinkStream(Action<ReadOnlySpan<byte>> write) : ForwardStream
 {
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override void Write(ReadOnlySpan<byte> buffer) => write(buffer);
 
@@ -33,15 +23,5 @@ internal sealed class SinkStream(Action<ReadOnlySpan<byte>> write) : Stream
         return ValueTask.CompletedTask;
     }
 
-    public override void Flush()
-    {
-    }
-
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

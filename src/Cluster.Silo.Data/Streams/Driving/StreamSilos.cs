@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Mirrors;
 using Cluster.Streams;

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;

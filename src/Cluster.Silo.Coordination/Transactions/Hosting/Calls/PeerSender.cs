@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
-using Cluster.Silo.Compute;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
