@@ -8,15 +8,10 @@ using Cluster.Cli.Files;
 using Cluster.Cli.Graphs;
 using Cluster.Cli.Help;
 using Cluster.Cli.Jobs;
-using Cluster.Cli.Learning;
-using Cluster.Cli.Locks;
-using Cluster.Cli.Registers;
 using Cluster.Cli.Resources;
-using Cluster.Cli.Sagas;
 using Cluster.Cli.Schedules;
 using Cluster.Cli.Sql;
 using Cluster.Cli.Streams;
-using Cluster.Cli.Transactions;
 using Cluster.Cli.Up;
 
 namespace Cluster.Cli;
@@ -49,9 +44,11 @@ internal sealed class CommandLine(Terminal terminal)
             "Work with data",
             [
                 new SqlCommand(), new TablesCommand(), new FilesCommand(), new StreamsCommand(), new MirrorCommand(), new JobsCommand(),
-                new WordCountCommand(), new LearningCommand(), new GraphCommand(),
+                new WordCountCommand(), CommandGroups.Learning(), new GraphCommand(),
             ]),
-        new("Coordinate", [new LockCommand(), new RegisterCommand(), new TransactionCommand(), new SagaCommand(), new ScheduleCommand()]),
+        new(
+            "Coordinate",
+            [CommandGroups.Locks(), CommandGroups.Registers(), CommandGroups.Transactions(), CommandGroups.Sagas(), new ScheduleCommand()]),
         new(
             "Maintain a cluster",
             [

@@ -1,4 +1,4 @@
-using Cluster.Silo.Compute;
+using Cluster.Silo;
 
 namespace Cluster.Tests.Compute;
 

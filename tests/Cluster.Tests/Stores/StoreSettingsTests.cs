@@ -1,3 +1,4 @@
+using Cluster.Silo;
 using Cluster.Silo.Stores;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -57,7 +58,7 @@ public sealed class StoreSettingsTests
         await using var cluster = builder.Build();
         await cluster.DeployAsync();
         var services = cluster.Silos[0].ServiceProvider;
-        var calls = services.GetRequiredService<Cluster.Silo.Compute.SiloCalls<ISharedFolderCheck>>();
+        var calls = services.GetRequiredService<SiloCalls<ISharedFolderCheck>>();
         await Eventually.TrueAsync(() => calls.Active.Count == 2, "the silos know each other");
         var stores = services.GetRequiredService<FileStores>().All;
 
