@@ -147,7 +147,8 @@ public sealed partial class ConfigurationTests
     private static partial Regex KeyInSource();
 
     [GeneratedRegex(
-        @"AddSection<(?<type>\w+)>\((?!this|options)|AddOptions<(?<type>\w+)>\(\)\s*\.Bind|Configure<(?<type>\w+)>\([\w.]*GetSection"
+        @"(?:AddSection|BeginFeature)<(?!TOptions)(?<type>\w+)|AddOptions<(?<type>\w+)>\(\)\s*\.Bind"
+            + @"|Configure<(?<type>\w+)>\([\w.]*GetSection"
             + @"|GetSection\([^;]*?\)\s*\.Get<(?<type>[A-Z]\w+)>\(\)")]
     private static partial Regex BindCall();
 }
