@@ -91,7 +91,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task LinesOfTheReadme_RunLocksQueriesGrainsAndPipelines() => await RunReadmeAsync();
 
     [LongestFact]

@@ -26,7 +26,7 @@ public sealed class ReleasedProgramTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongestTheory]
+    [Theory]
     [MemberData(nameof(Folders))]
     public async Task DataFolder_OfARelease_HasEverything_AndItsWorkContinues(string release)
     {
@@ -35,8 +35,12 @@ public sealed class ReleasedProgramTests
         await RunAsync(silos, release);
     }
 
+    [LongFact]
+    public Task LastDataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything() =>
+        DataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything("0.5.0");
+
     /// <summary>The silos die when the first has recorded the format, and again once they store records in new forms.</summary>
-    [Theory]
+    [LongestTheory]
     [MemberData(nameof(Folders))]
     public async Task DataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything(string release)
     {
