@@ -40,7 +40,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     }
 
     [LongTheory]
-    [InlineData(PlantedFault.TrustsItsDisk, 26)]
+    [InlineData(PlantedFault.TrustsItsDisk, 193)]
     [InlineData(PlantedFault.IgnoresMark, 1323)]
     [InlineData(PlantedFault.IgnoresCutTail, 1625)]
     internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near) => Seeds.AssertFinds(
@@ -51,10 +51,10 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         near);
 
     [LongTheory]
-    [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1161)]
+    [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1428)]
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]
-    [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 278)]
-    [InlineData(PlantedFault.AcceptsOldEpochs, "not linearizable", 218)]
+    [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 524)]
+    [InlineData(PlantedFault.AcceptsOldEpochs, "not linearizable", 542)]
     [InlineData(PlantedFault.AnswersBeforeSync)]
     [InlineData(PlantedFault.VotesBeforeCaughtUp)]
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]

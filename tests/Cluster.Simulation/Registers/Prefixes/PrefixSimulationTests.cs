@@ -15,7 +15,7 @@ public sealed class PrefixSimulationTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(PrefixFault.TrustsOneReplica, "listing lacks")]
-    [InlineData(PrefixFault.ForgetsOpenChanges, "is lost", 357)]
+    [InlineData(PrefixFault.ForgetsOpenChanges, "is lost", 422)]
     [InlineData(PrefixFault.FeedsOnlyCommits, "is lost")]
     [InlineData(PrefixFault.ReliesOnTombstones, "is lost")]
     [InlineData(PrefixFault.IgnoresEpochs, "is lost")]

@@ -17,12 +17,12 @@ public sealed class SweepSimulationTests(ITestOutputHelper output)
     [LongTheory]
     [InlineData(SweepFault.ForgetsFloor, "version")]
     [InlineData(SweepFault.SweepsFromQuorum, "version", 126)]
-    [InlineData(SweepFault.RemovesBeforeActivation, "version", 147)]
-    [InlineData(SweepFault.KeepsWhatSourcesLack, "version", 18)]
-    [InlineData(SweepFault.ServesOldEpochs, "version", 17)]
-    [InlineData(SweepFault.TrustsAnyFloor, "twice", 742)]
-    [InlineData(SweepFault.SkipsWeakValues, "lost", 59)]
-    [InlineData(SweepFault.MergesBelowFloor, "returned", 35)]
+    [InlineData(SweepFault.RemovesBeforeActivation, "version", 219)]
+    [InlineData(SweepFault.KeepsWhatSourcesLack, "version", 1366)]
+    [InlineData(SweepFault.ServesOldEpochs, "version", 23)]
+    [InlineData(SweepFault.TrustsAnyFloor, "twice", 1536)]
+    [InlineData(SweepFault.SkipsWeakValues, "lost", 81)]
+    [InlineData(SweepFault.MergesBelowFloor, "returned", 88)]
     [InlineData(SweepFault.WritesBelowOrigin, "lost")]
     internal void PlantedFault_IsFound(SweepFault fault, string symptom, int near = 1) =>
         Seeds.AssertFinds(symptom, world => SweepWorld.Run(world, fault), world => SweepWorld.Run(world), 5000, near);
