@@ -102,7 +102,7 @@ internal sealed record TextFormat(TextContainer Container, int CodePage, int Mar
         return Plain with { CodePage = codePage == AsciiPage ? Utf8Page : codePage, IsLossy = isLossy };
     }
 
-    /// <summary>The compression that a file's name stands for.</summary>
+    /// <summary>The compression that a file's extension indicates.</summary>
     public static TextContainer CompressionOf(string path) =>
         path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? TextContainer.Gzip
         : path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase) ? TextContainer.Zstd

@@ -1,6 +1,6 @@
 using Cluster.Silo.Transactions.Durability;
-using Cluster.Silo.Transactions.Protocol;
 using Cluster.Silo.Transactions.Hosting;
+using Cluster.Silo.Transactions.Protocol;
 using Cluster.Tests.Registers;
 using Cluster.Transactions;
 using Cluster.Transactions.Declared;

@@ -65,6 +65,7 @@ internal static class PlatformCalls
         var type = call.Method.DeclaringType!;
         var isCollection = type.Namespace is "System.Collections" or "System.Collections.Generic" or "System.Collections.Concurrent"
             or "System.Collections.ObjectModel";
-        return isCollection || type == typeof(Array) || type == typeof(StringBuilder) ? call.Arguments.FirstOrDefault() : null;
+        var holdsItems = isCollection || type == typeof(Array) || type == typeof(StringBuilder);
+        return holdsItems ? call.Arguments.FirstOrDefault() : null;
     }
 }
