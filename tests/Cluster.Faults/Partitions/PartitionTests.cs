@@ -84,7 +84,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
             await Task.WhenAll(cut.Load.WorksAsync(RegisterLoad.Now(), Everything), Task.Delay(CutFor, Token));
         });
 
-    [LongFact]
+    [LongestFact]
     public Task Minority_WithBothStores_EvictsNoSilo_AndTheMajorityGoesOn() => RunAsync(
         "minority", network => network.SplitAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 

@@ -102,7 +102,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertReadAsync(Names, New);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task FlippedBit_InTheLastBatch_NeverGivesAnOverwrittenValue()
     {
         var registers = await FillAsync();

@@ -20,7 +20,7 @@ public sealed class NodeTests
             ["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(silo => silo.Name));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Nodes_ThatArePaused_KeepTheirPlace_AndOneThatCannotHandOverEndsWithAnError()
     {
         await using var cluster = (await NodeCluster.ShippedAsync())

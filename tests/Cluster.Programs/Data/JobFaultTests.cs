@@ -96,7 +96,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal(SlowPipeline.Lengths(File.ReadLines(Input)), await yielded);
     }
 
-    [LongFact(Timeout = 240_000)]
+    [LongestFact(Timeout = 240_000)]
     public async Task Table_WhileASiloThatHasWrittenFilesIsKilled_GetsEachRowOnce()
     {
         var cluster = await _silos.ConnectAsync(Ended);

@@ -13,7 +13,7 @@ public sealed class SiloDeathTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Models_OfSeveralSilos_HaveTheBitsOfOne()
     {
         await using var one = await LearningCluster.StartAsync(1);

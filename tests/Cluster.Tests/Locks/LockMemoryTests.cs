@@ -32,7 +32,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
         Assert.True(each <= 1024, $"{each} bytes for each lock that is held: more than a kilobyte.");
     }
 
-    [LongFact]
+    [LongestFact]
     public void MillionNamesThatWereUsedAndAreIdle_TakeNoMemory()
     {
         const int Names = 1_000_000;

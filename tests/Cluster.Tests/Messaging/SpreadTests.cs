@@ -42,7 +42,7 @@ public sealed class SpreadTests
         int[] Loads() => [.. cluster.Cluster.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<LockHost>().Shards)];
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SilosWithoutAGateway_GetTheirOperationsOverLinks_AndTheGrainsOfTheirRecords()
     {
         await using var cluster = new EmbeddedCluster();

@@ -13,7 +13,7 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
     private const int Count = 100_000;
     private const int NameAndValue = 16 + 100;
 
-    [LongFact]
+    [LongestFact]
     public void Register_WrittenOrReplayed_TakesAtMost400BytesBesideNameAndValue_AsTheQuotaCounts()
     {
         Measure(Write);

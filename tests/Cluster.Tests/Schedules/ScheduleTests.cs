@@ -36,7 +36,7 @@ public sealed class ScheduleTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    [LongFact]
+    [LongestFact]
     public async Task EachSiloKilledInTurn_EveryTickRunsOnce()
     {
         var everySecond = new ScheduleDefinition("sweep", "* * * * * *")

@@ -45,7 +45,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     /// <summary>Covers the pairs of modes that coexist during a migration to TLS. Null means no certificate.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData("Accept", null)]
     [InlineData("Accept", "Accept")]
     [InlineData("Offer", "Accept")]

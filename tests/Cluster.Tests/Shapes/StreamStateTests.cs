@@ -14,7 +14,7 @@ public sealed class StreamStateTests
 
     private delegate EventStream<string> Build(EventStream<int> seconds);
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(TypeChanges.Names), MemberType = typeof(TypeChanges))]
     public void State_UnderTheNextBuild_IsCarriedOverOrRefused(string name) => Assert.All(
         name.EndsWith("collections", StringComparison.Ordinal) ? RowPlaces : [.. RowPlaces, .. KeyPlaces],

@@ -23,7 +23,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(1, OptimizationLevel.Debug)]
     [InlineData(3, OptimizationLevel.Release)]
     public async Task Construct_EqualsLinq_OrIsRefusedBeforeAnyTask(short silos, OptimizationLevel level)

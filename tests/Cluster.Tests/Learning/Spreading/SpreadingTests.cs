@@ -64,7 +64,7 @@ public sealed class SpreadingTests : IAsyncLifetime
         Assert.Equal(3, SilosCalled);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Model_WhenRelaysLoseAnswersOrSilosForget_HasTheSameBits()
     {
         var table = await ReadAsync();

@@ -47,7 +47,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         Assert.Empty((await Registers.PartitionDrillAsync(drill.Samples.Count, Token))!.Samples);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Drill_WhoseCutTimesOut_Retries_AndThenNamesTheSilo()
     {
         var timeouts = 2;

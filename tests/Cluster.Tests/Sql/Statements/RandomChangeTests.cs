@@ -14,7 +14,7 @@ public sealed class RandomChangeTests
 {
     private const string Digest = "SELECT md5(string_agg([id, p, n]::VARCHAR || concat(s), ';' ORDER BY id, p, n, s)) FROM t";
 
-    [LongFact]
+    [LongestFact]
     public Task Statements_BesideAppendsAndCompactions_EqualOneDuckDbTable() => RunAsync(seed: 1, statements: 8, kills: 0);
 
     [LongestFact]

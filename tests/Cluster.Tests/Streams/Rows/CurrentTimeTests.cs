@@ -57,7 +57,7 @@ public sealed class CurrentTimeTests : IAsyncDisposable
         _orders.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Results_AsTimePasses_EqualOneDuckDb_AndLeaveNoState()
     {
         _clock.Now = Midnight.AddTicks(-TimeSpan.TicksPerMicrosecond);

@@ -7,7 +7,7 @@ namespace Cluster.Tests.Streams.Rows;
 [Collection(nameof(StreamSilos))]
 public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
-    [LongFact]
+    [LongestFact]
     public Task RandomQueries_UnderRandomTransactions_EqualPostgresAtACommit() => CheckSeedAsync(1);
 
     [LongestFact]

@@ -71,7 +71,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             .Replace("follow()", $"watermark(follow(), ts, {Lateness})", StringComparison.Ordinal)),
     ]);
 
-    [LongFact]
+    [LongestFact]
     public Task TimeBounds_FreeAllState_AndEachFinalRowIsWrittenOnce() => CheckFinalRowsAsync(
         freesState: true,
         $"{Both}SELECT concat(o.id, ' ', p.id) AS line FROM o, p WHERE {Soon}",
@@ -86,7 +86,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
         $"{Both}SELECT concat_ws(' ', user, window_start, window_end, count(*)) AS line "
             + "FROM session(o, ts, INTERVAL 30 SECOND, key => user) GROUP BY user, window_start, window_end");
 
-    [LongFact]
+    [LongestFact]
     public Task QueriesInTimeOrder_WriteEachFinalRowOnce() => CheckFinalRowsAsync(
         freesState: false,
         $"{Both}SELECT concat(id, ' ', lag(id) OVER w, ' ', sum(price) OVER w) AS line FROM o "
