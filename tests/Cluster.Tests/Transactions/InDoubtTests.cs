@@ -85,6 +85,24 @@ public sealed class InDoubtTests : IParticipantWatch
         Assert.Equal(0, _participant.PromisesInDoubt);
     }
 
+    [Theory]
+    [InlineData(null, 2, true)]
+    [InlineData(8, 2, false)]
+    [InlineData(8, 8, true)]
+    public void Inquiry_ThatOvertakesThePrepare_SparesATransactionThatIsNotRetried_UntilItsLockTimesOut(
+        int? lockSeconds, int seconds, bool isRefused)
+    {
+        var origin = new TransactionOrigin(Id, "route", "client", null) { LockTimeout = lockSeconds * TimeSpan.FromSeconds(1) };
+        _participant.Receive(this, new OperationRequest(Id, null, 1, "x", Access.Write, [1]) { Origin = origin }, TimeSpan.Zero);
+        var session = Assert.Single(_participant.TakeEffects().OfType<ReplyEffect>()).Reply.Session!.Value;
+
+        _participant.Receive(this, new InquiryRequest(Id, session), TimeSpan.FromSeconds(seconds));
+
+        var answers = _participant.TakeEffects().OfType<ReplyEffect>().Select(effect => effect.Reply).OfType<InquiryReply>();
+        Assert.Equal(isRefused ? [InquiryResult.Refused] : [], answers.Select(answer => answer.Result));
+        Assert.Equal(!isRefused, _participant.IsActive(Id));
+    }
+
     private SessionId Prepare()
     {
         var (other, sync) = PrepareWithoutAnswer();

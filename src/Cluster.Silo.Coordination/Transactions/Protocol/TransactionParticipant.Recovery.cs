@@ -84,7 +84,13 @@ internal sealed partial class TransactionParticipant
         }
 
         if (_rules.InquiryEnds && _sessions.TryGetValue(request.Transaction, out var session) && session.Id == request.Session)
+        {
+            // The prepare request may only be late, and a transaction with a lock timeout is not retried. The inquirer asks again.
+            if (_now < session.LockedAt + session.Origin?.LockTimeout)
+                return;
             End(session, AbortCause.Refused);
+        }
+
         Reply(from, new InquiryReply(request.Transaction, _name, request.Session, InquiryResult.Refused));
     }
 
