@@ -74,8 +74,9 @@ public static class DbContextTransactionExtensions
 
         var enlisted = new EnlistedContext(context, connection);
         transaction.NonGrain.Observe(enlisted);
-        var branch = await PostgresBranches.EnlistAsync(transaction, context, enlisted.CreateConnection, isolation, cancellationToken)
+        var branch = await PostgresBranches
+            .EnlistAsync(transaction, context, enlisted.CreateConnection, isolation, cancellationToken, enlisted.OpenAsync)
             .ConfigureAwait(false);
-        enlisted.Use(branch);
+        await enlisted.UseAsync(branch, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -17,6 +17,7 @@ internal sealed class EnlistedContext : IAttemptObserver
     private readonly bool _isPooled;
     private readonly bool _ownsConnection;
     private readonly NpgsqlConnection _connection;
+    private PostgresBranch? _branch;
 
     public EnlistedContext(DbContext context, NpgsqlConnection connection)
     {
@@ -27,7 +28,7 @@ internal sealed class EnlistedContext : IAttemptObserver
         _ownsConnection = given.Connection != connection || given.IsConnectionOwned;
 
         // A context disposes the connection that it owns when it gets another one.
-        _connection = _ownsConnection ? Clone(connection) : connection;
+        _connection = _ownsConnection ? PostgresBranch.Clone(connection) : connection;
     }
 
     /// <summary>The caller would dispose the context, and a pool would lend it to another request while the code still uses it.</summary>
@@ -49,16 +50,25 @@ internal sealed class EnlistedContext : IAttemptObserver
         }
     }
 
-    public NpgsqlConnection CreateConnection() => Clone(_connection);
+    public NpgsqlConnection CreateConnection() => PostgresBranch.Clone(_connection);
 
-    public void Use(PostgresBranch branch)
+    /// <summary>Lets the context open the connection, so that its interceptors can set the tenant.</summary>
+    public Task OpenAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        _context.Database.SetDbConnection(branch.Connection, contextOwnsConnection: false);
-        _context.Database.UseTransaction(branch.Transaction);
+        _context.Database.SetDbConnection(connection, contextOwnsConnection: false);
+        return _context.Database.OpenConnectionAsync(cancellationToken);
+    }
+
+    public Task UseAsync(PostgresBranch branch, CancellationToken cancellationToken)
+    {
+        _branch = branch;
+        _context.SaveChangesFailed += OnSaveFailed;
+        return _context.Database.UseTransactionAsync(branch.Transaction, cancellationToken);
     }
 
     public void CodeEnded()
     {
+        _context.SaveChangesFailed -= OnSaveFailed;
         if (!IsDisposed)
         {
             _context.Database.CurrentTransaction?.Dispose();
@@ -80,6 +90,6 @@ internal sealed class EnlistedContext : IAttemptObserver
         return Task.CompletedTask;
     }
 
-    /// <summary>Creates a closed connection with the same data source and password.</summary>
-    private static NpgsqlConnection Clone(ICloneable connection) => (NpgsqlConnection)connection.Clone();
+    /// <summary>EF Core rolls a failed save back to a savepoint, so PostgreSQL would commit the rest after a conflict.</summary>
+    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs failed) => _branch?.RecordFailure(failed.Exception);
 }

@@ -51,6 +51,8 @@ internal sealed class OrleansBridge : IOrleansBridge
 
     public bool IsJoined(IInvokable request) => request is TransactionRequestBase { TransactionInfo: not null };
 
+    public Exception? FindFailure(Response response) => (response is TransactionResponse outer ? outer.InnerResponse : response).Exception;
+
     public Response Enlist(Response response, Enlistments enlistments, string silo) => response is TransactionResponse outer
         ? TransactionResponse.Create(
             EnlistedResponse.Wrap(outer.InnerResponse, enlistments, silo, showsException: true), outer.TransactionInfo!)

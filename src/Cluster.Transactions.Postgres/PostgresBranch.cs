@@ -14,6 +14,7 @@ internal sealed class PostgresBranch(
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
     private State _state;
+    private volatile Exception? _conflict;
 
     private enum State
     {
@@ -28,14 +29,18 @@ internal sealed class PostgresBranch(
 
     public NpgsqlTransaction Transaction => _state == State.Active ? transaction : throw Closed();
 
-    /// <summary>Opens a connection and begins a transaction on it.</summary>
+    /// <summary>A failure that requires another attempt, even if the transaction's code has caught it or has never seen it.</summary>
+    public Exception? Conflict => _conflict;
+
+    /// <summary>Opens a connection, unless <paramref name="open"/> does so, and begins a transaction on it.</summary>
     public static async Task<PostgresBranch> BeginAsync(
         Func<NpgsqlConnection> connect, PreparedName name, PostgresIsolation isolation, TimeProvider time,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, Func<NpgsqlConnection, CancellationToken, Task>? open = null)
     {
         var connection = connect();
         try
         {
+            await (open ?? PreparedTransactions.OpenAsync)(connection, cancellationToken).ConfigureAwait(false);
             if (new NpgsqlConnectionStringBuilder(connection.ConnectionString).Multiplexing)
             {
                 throw new ArgumentException(
@@ -43,17 +48,31 @@ internal sealed class PostgresBranch(
                     + "Set Multiplexing=false in its connection string, or use another data source here.");
             }
 
-            await PreparedTransactions.OpenAsync(connection, cancellationToken).ConfigureAwait(false);
             await PreparedTransactions.CheckAsync(connection, cancellationToken).ConfigureAwait(false);
             var transaction = await connection.BeginTransactionAsync(LevelOf(isolation), cancellationToken).ConfigureAwait(false);
             await ExecuteAsync(connection, $"SET LOCAL {Marker} = '{name}'", cancellationToken).ConfigureAwait(false);
-            return new PostgresBranch(connect, connection, transaction, name, time);
+
+            // An interceptor may have chosen another database while the connection opened, and the decision must go there.
+            var template = Clone(connection);
+            var branch = new PostgresBranch(() => Clone(template), connection, transaction, name, time);
+            connection.StateChange += (_, change) => branch.OnStateChange(change.CurrentState);
+            return branch;
         }
         catch
         {
             await connection.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Creates a closed connection with the same data source and password.</summary>
+    public static NpgsqlConnection Clone(ICloneable original) => (NpgsqlConnection)original.Clone();
+
+    /// <summary>Records a command's failure, which a rollback to a savepoint may hide from <see cref="PrepareAsync"/>.</summary>
+    public void RecordFailure(Exception failure)
+    {
+        if (IsRetryable(failure))
+            _conflict ??= failure;
     }
 
     /// <summary>
@@ -70,7 +89,17 @@ internal sealed class PostgresBranch(
         {
             await CheckAsync(prepares, cancellationToken).ConfigureAwait(false);
             _state = State.Preparing;
-            await ExecuteAsync(prepares, $"PREPARE TRANSACTION '{name}'", cancellationToken).ConfigureAwait(false);
+
+            // The current role becomes the owner, and a new connection could not finish the transaction of another role. Deferred
+            // triggers run first, so that they still see the role that the code has set.
+            using var batch = new NpgsqlBatch(prepares)
+            {
+                BatchCommands =
+                {
+                    new("SET CONSTRAINTS ALL IMMEDIATE"), new("SET LOCAL role TO DEFAULT"), new($"PREPARE TRANSACTION '{name}'"),
+                },
+            };
+            await batch.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.FeatureNotSupported)
         {
@@ -154,6 +183,20 @@ internal sealed class PostgresBranch(
                 $"The transaction on PostgreSQL was ended by the code that used its connection (a COMMIT or ROLLBACK of its own). "
                 + $"Leave that to the transaction {name.Transaction}, which was aborted.");
         }
+    }
+
+    /// <summary>Keeps a closed connection closed. EF Core would open it again, and each later command would commit by itself.</summary>
+    private void OnStateChange(ConnectionState state)
+    {
+        if (state == ConnectionState.Open)
+        {
+            throw _conflict is null
+                ? Closed()
+                : new NpgsqlException($"Transaction {name.Transaction} has lost its connection to PostgreSQL, and is retried.");
+        }
+
+        if (connection.FullState != ConnectionState.Closed)
+            _conflict ??= new NpgsqlException("The connection to PostgreSQL was lost.");
     }
 
     private InvalidOperationException Closed() =>

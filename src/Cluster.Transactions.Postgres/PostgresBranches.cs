@@ -10,7 +10,7 @@ internal static class PostgresBranches
 
     public static async Task<PostgresBranch> EnlistAsync(
         ClusterTransaction transaction, object source, Func<NpgsqlConnection> connect, PostgresIsolation isolation,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, Func<NpgsqlConnection, CancellationToken, Task>? open = null)
     {
         if (transaction.IsReadOnly)
         {
@@ -21,7 +21,7 @@ internal static class PostgresBranches
         var cluster = await transaction.NonGrain.GetIdentityAsync(cancellationToken).ConfigureAwait(false);
         var number = transaction.NonGrain.NextNumber();
         var name = new PreparedName(cluster, transaction.Promise, number);
-        var branch = await PostgresBranch.BeginAsync(connect, name, isolation, transaction.NonGrain.Time, cancellationToken)
+        var branch = await PostgresBranch.BeginAsync(connect, name, isolation, transaction.NonGrain.Time, cancellationToken, open)
             .ConfigureAwait(false);
         try
         {

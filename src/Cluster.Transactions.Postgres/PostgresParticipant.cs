@@ -24,6 +24,9 @@ internal sealed class PostgresParticipant(object source, PostgresBranch branch, 
 
     public async ValueTask<TransactionVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
+        RefusalCause = branch.Conflict;
+        if (RefusalCause is not null)
+            return TransactionVote.No;
         try
         {
             await branch.PrepareAsync(cancellationToken).ConfigureAwait(false);
@@ -31,7 +34,7 @@ internal sealed class PostgresParticipant(object source, PostgresBranch branch, 
         }
         catch (Exception failure) when (failure is NpgsqlException or InvalidOperationException)
         {
-            if (PostgresBranch.IsRetryable(failure))
+            if (PostgresBranch.IsRetryable(failure) || branch.Conflict is not null)
                 RefusalCause = failure;
             else
                 Refusal = failure;
@@ -48,8 +51,8 @@ internal sealed class PostgresParticipant(object source, PostgresBranch branch, 
     public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
         await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Always succeeds: PostgreSQL's isolation level governs the reads, and no further validation is possible.</summary>
-    public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(true);
+    /// <summary>PostgreSQL's isolation level governs the reads, so only a conflict that it has reported can refute them.</summary>
+    public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(branch.Conflict is null);
 
     public bool IsConflict(Exception failure) => PostgresBranch.IsRetryable(failure);
 

@@ -18,6 +18,7 @@ internal sealed class PostgresTransactionRecovery(
     private readonly RegisterDecisions _decisions = new(registers);
     private readonly ClusterIdentity _identity = new(registers);
     private readonly Dictionary<PreparedName, long> _since = [];
+    private readonly HashSet<PreparedName> _failed = [];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -30,8 +31,7 @@ internal sealed class PostgresTransactionRecovery(
                 await PollAsync(stoppingToken).ConfigureAwait(false);
                 isWell = true;
             }
-            catch (Exception failure)
-                when (failure is NpgsqlException or ClusterException or TimeoutException && !stoppingToken.IsCancellationRequested)
+            catch (Exception failure) when (IsExpected(failure, stoppingToken))
             {
                 // The database or the cluster is unreachable. Keep polling, and log once per outage.
                 if (isWell)
@@ -53,13 +53,27 @@ internal sealed class PostgresTransactionRecovery(
         var names = await PreparedTransactions.ListAsync(source, prefix, cancellationToken).ConfigureAwait(false);
         foreach (var gone in _since.Keys.Except(names).ToArray())
             _since.Remove(gone);
+        _failed.IntersectWith(names);
         foreach (var name in names)
         {
             // Measure the age with the local clock, which is not comparable with the server's.
-            if (!_since.TryAdd(name, time.GetTimestamp()) && time.GetElapsedTime(_since[name]) >= options.Value.LeaveFor)
+            if (_since.TryAdd(name, time.GetTimestamp()) || time.GetElapsedTime(_since[name]) < options.Value.LeaveFor)
+                continue;
+            try
+            {
                 await FinishAsync(name, prefix, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (IsExpected(failure, cancellationToken))
+            {
+                // The other transactions must not keep their locks because of this one.
+                if (_failed.Add(name))
+                    logger.NotRecovered(failure, name.ToString());
+            }
         }
     }
+
+    private static bool IsExpected(Exception failure, CancellationToken stopping) =>
+        failure is NpgsqlException or ClusterException or TimeoutException && !stopping.IsCancellationRequested;
 
     private async Task FinishAsync(PreparedName name, string prefix, CancellationToken cancellationToken)
     {

@@ -20,8 +20,8 @@ public static class PostgresTransactionsServiceCollectionExtensions
     /// <param name="services">The service collection, which also needs <c>AddCluster</c>.</param>
     /// <param name="configuration">The host's configuration.</param>
     /// <param name="dataSource">
-    /// Returns the data source, which the service does not dispose. PostgreSQL allows only a superuser or the user who prepared a
-    /// transaction to complete it.
+    /// Returns the data source, which the service does not dispose. Its login must be the one that prepared the transactions, a member
+    /// of that role, or a superuser.
     /// </param>
     public static IServiceCollection AddPostgresTransactionRecovery(
         this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, NpgsqlDataSource> dataSource)

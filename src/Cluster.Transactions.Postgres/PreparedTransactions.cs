@@ -1,3 +1,4 @@
+using System.Data;
 using System.Transactions;
 using Npgsql;
 
@@ -32,7 +33,7 @@ internal static class PreparedTransactions
         NpgsqlDataSource source, string prefix, CancellationToken cancellationToken)
     {
         using var command = source.CreateCommand(
-            "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND starts_with(gid, $1)");
+            "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND starts_with(gid, $1) ORDER BY prepared");
         command.Parameters.Add(new NpgsqlParameter { Value = prefix });
         var names = new List<PreparedName>();
         var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
@@ -53,6 +54,40 @@ internal static class PreparedTransactions
         var connection = connect();
         await using var closing = connection.ConfigureAwait(false);
         await OpenAsync(connection, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await FinishOnAsync(connection, name, isCommitted, cancellationToken).ConfigureAwait(false);
+        }
+        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            return await FinishAsOwnerAsync(connection, name, isCommitted, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Membership in the owner's role is not enough. The session's role is restored, because a pool need not reset it.</summary>
+    private static async Task<bool> FinishAsOwnerAsync(
+        NpgsqlConnection connection, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
+    {
+        using var role = new NpgsqlCommand("SHOW role", connection);
+        var before = await role.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            role.CommandText = $"SELECT set_config('role', owner, false) FROM pg_prepared_xacts WHERE gid = '{name}'";
+            await role.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
+            return await FinishOnAsync(connection, name, isCommitted, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            role.CommandText = "SELECT set_config('role', $1, false)";
+            role.Parameters.Add(new NpgsqlParameter { Value = before });
+            if (connection.State == ConnectionState.Open)
+                await role.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<bool> FinishOnAsync(
+        NpgsqlConnection connection, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
+    {
         using var command = new NpgsqlCommand($"{(isCommitted ? "COMMIT" : "ROLLBACK")} PREPARED '{name}'", connection);
         try
         {

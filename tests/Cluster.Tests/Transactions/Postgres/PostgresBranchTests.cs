@@ -196,6 +196,26 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetim
     }
 
     [LongFact]
+    public async Task Recovery_AsALoginThatIsNoSuperuser_FinishesThoseOfItsRoles_AndGoesOnAfterAnother()
+    {
+        await ExecuteAsync("CREATE ROLE tenant; CREATE ROLE stranger; CREATE ROLE app LOGIN IN ROLE tenant");
+        var identity = await new ClusterIdentity(cluster.Client.Registers).GetAsync(Token);
+        string[] roles = ["stranger", "tenant", "app"];
+        var names = roles.ToDictionary(role => role, _ => new PreparedName(identity, NextTransaction(), 1));
+        foreach (var (role, name) in names)
+            await ExecuteAsync($"BEGIN; SET LOCAL ROLE {role}; PREPARE TRANSACTION '{name}'");
+        await using var source = NpgsqlDataSource.Create($"{_source.ConnectionString};Username=app;No Reset On Close=true");
+
+        using var recovery = Recovery(TimeSpan.Zero, source);
+        await recovery.PollAsync(Token);
+        await recovery.PollAsync(Token);
+
+        Assert.Equal([names["stranger"].ToString()], await PreparedAsync());
+        await using var user = source.CreateCommand("SELECT current_user::text");
+        Assert.Equal("app", await user.ExecuteScalarAsync(Token));
+    }
+
+    [LongFact]
     public async Task PreparedTransactionOfAnotherCluster_IsLeftAlone()
     {
         var name = new PreparedName(Guid.NewGuid(), NextTransaction(), 1);
@@ -247,8 +267,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetim
             _source.CreateConnection, new(identity, _transaction, 1), PostgresIsolation.Serializable, TimeProvider.System, Token);
     }
 
-    private PostgresTransactionRecovery Recovery(TimeSpan leaveFor) => new(
-        _source,
+    private PostgresTransactionRecovery Recovery(TimeSpan leaveFor, NpgsqlDataSource? source = null) => new(
+        source ?? _source,
         cluster.Other.Registers,
         Options.Create(new PostgresRecoveryOptions { LookEvery = TimeSpan.FromMilliseconds(10), LeaveFor = leaveFor }),
         TimeProvider.System,

@@ -13,6 +13,9 @@ internal interface IOrleansBridge
     /// <summary>Whether the request carries Orleans' record of a transaction.</summary>
     bool IsJoined(IInvokable request);
 
+    /// <summary>Returns the exception that the response to a joined request hides, or null.</summary>
+    Exception? FindFailure(Response response);
+
     /// <summary>Adds enlistments to the response to a joined request, in a place where they do not disturb Orleans.</summary>
     Response Enlist(Response response, Enlistments enlistments, string silo);
 

@@ -45,6 +45,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
             response = Response.FromException(failure);
         }
 
+        StaleActivations.Check(context.TargetContext, isBridged ? _bridge!.FindFailure(response) : response.Exception);
         context.Response = isBridged
             ? _bridge!.Enlist(response, scope.Close(), _silo)
             : EnlistedResponse.Wrap(response, scope.Close(), _silo);
