@@ -54,7 +54,8 @@ internal static class SqlState
     /// <summary>Silos report failures as text. The first phrase that occurs in its first line decides.</summary>
     private static readonly (string Phrase, string State)[] Phrases =
     [
-        (StagedTable.Conflict, Conflict), ("already exists", DuplicateTable),
+        (StagedTable.Conflict, Conflict), ("created during this block", Conflict), ("Under REPEATABLE READ", InTransaction),
+        ("already exists", DuplicateTable),
         ("out of range for the destination type", OutOfRange), ("An aggregate function cannot", "42803"),
         ("Conversion Error", InvalidText), ("Out of Range Error", OutOfRange), ("syntax error", SyntaxError), ("Parser Error", SyntaxError),
         ("unterminated", SyntaxError), ("Table with name", UnknownTable), ("There is no table", UnknownTable),

@@ -106,6 +106,7 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
     {
         var query = SqlQuery.FromText(sql.Text, sql.Values);
         query.Folder = engine.Folder;
+        query.Moment = sql.Moment is { } moment ? new(moment.Now, moment.Versions, moment.ReadsOnlyTables) : null;
         return query;
     }
 

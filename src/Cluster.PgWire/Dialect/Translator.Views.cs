@@ -10,6 +10,8 @@ internal sealed partial class Translator
 {
     private bool _isCreatingView;
 
+    public bool IsCreatingView => _isCreatingView;
+
     /// <summary>Finds a view's own statement in the answer of SHOW CREATE VIEW. Returns null if it has none.</summary>
     public static string? OwnTextIn(string definition) => StoredView().Match(definition) is { Success: true } view
         ? CommentedLine().Replace(view.Groups[1].Value, "$1")

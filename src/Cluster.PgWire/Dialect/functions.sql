@@ -90,7 +90,8 @@ date_bin (interval, timestamptz, timestamptz) timestamptz = CASE
   WHEN year(@1) <> 0 OR month(@1) <> 0 THEN error('date_bin is not supported for months or years. Use date_trunc.')
   WHEN epoch_us(@1) <= 0 THEN error('date_bin needs a positive interval.') WHEN isinf(@2) THEN @2::TIMESTAMP
   ELSE make_timestamp(epoch_us(@2) - ((epoch_us(@2) - epoch_us(@3)) % epoch_us(@1) + epoch_us(@1)) % epoch_us(@1)) END;
-now current_timestamp transaction_timestamp statement_timestamp () timestamptz = now();
+now current_timestamp transaction_timestamp () timestamptz = now();
+statement_timestamp () timestamptz = get_current_timestamp();
 localtimestamp () timestamp = now();
 current_date () date = now();
 date (date|timestamp|timestamptz) date = @1;

@@ -43,7 +43,7 @@ internal sealed partial class Session
         _ = load.Insert("");
         copy.Begin(_writer, columns.Count);
         await _writer.FlushAsync(cancellationToken);
-        while (await _receive!() is (not 'c' and var type, var body))
+        while (await NextAsync() is (not 'c' and var type, var body))
         {
             _runner.ThrowIfCanceled();
             await (type switch

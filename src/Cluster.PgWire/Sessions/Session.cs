@@ -10,9 +10,9 @@ internal sealed partial class Session
     private readonly StatementRunner _runner;
     private readonly HashSet<string> _notices = [];
     private Func<Task<(char Type, ByteReader Body)>>? _receive;
+    private (char Type, ByteReader Body)? _next;
     private bool _isIdle;
     private bool _skipsToSync;
-    private int _writesInRequest;
 
     public Session(IPgBackend backend, Login login, Prepared prepared, MessageWriter writer, TimeProvider time)
     {
@@ -46,7 +46,7 @@ internal sealed partial class Session
     {
         await ReadyAsync(cancellationToken);
         _receive = ClientMessage.ReaderOf(input, maxMessageBytes, cancellationToken);
-        while (await _receive() is (not 'X' and var type, var body))
+        while (await NextAsync() is (not 'X' and var type, var body))
         {
             // The rest of a COPY that has failed.
             if (type is 'd' or 'c' or 'f')
@@ -67,18 +67,28 @@ internal sealed partial class Session
         }
     }
 
+    private async Task<(char Type, ByteReader Body)> NextAsync()
+    {
+        var message = _next ?? await _receive!();
+        _next = null;
+        return message;
+    }
+
     private async Task AnswerAsync(char type, ByteReader body, CancellationToken cancellationToken)
     {
         var endsRequest = type is 'Q' or 'S' or 'F';
         try
         {
+            _commands.Continue();
             await HandleAsync(type, body, cancellationToken);
+            if (endsRequest)
+                await _commands.EndRequestAsync(cancellationToken);
         }
         catch (PgException e) when (!e.IsFatal)
         {
-            // PostgreSQL would roll the whole request back, and drivers assume so.
-            _writer.Error(e, _writesInRequest == 0 ? "" : $"\nThe {_writesInRequest} earlier write(s) of this request stay committed.");
-            _commands.Fail();
+            var isImplied = e.State == SqlState.InTransaction && !_commands.IsInBlock;
+            _writer.Error(e, isImplied ? "\nThe statements of one request form such a block. Send them one at a time." : "");
+            await _commands.FailAsync();
             _skipsToSync = !endsRequest;
         }
 
@@ -112,6 +122,10 @@ internal sealed partial class Session
             case 'E':
                 var (portal, maxRows) = (body.String(), body.Int32());
                 body.End();
+
+                // A client awaits no response before it has sent Sync or Flush.
+                _next = await NextAsync();
+                _commands.HasMore = _next.Value.Type != 'S';
                 await ExecuteAsync(portal, maxRows, cancellationToken);
                 break;
             case 'C':
@@ -132,8 +146,11 @@ internal sealed partial class Session
         var text = body.String();
         body.End();
         _prepared.Statements.Remove("");
-        foreach (var statement in Statement.Split(text))
+        var statements = Statement.Split(text).ToList();
+        foreach (var statement in statements)
         {
+            _commands.Continue();
+            _commands.HasMore = statement != statements[^1];
             var portal = new Portal(statement, [], Formats.Text, 0);
             _prepared.Add("", portal);
             if (await OpenAsync(portal, null, cancellationToken) is { } columns)
@@ -285,7 +302,7 @@ internal sealed partial class Session
             {
                 "declare" => await DeclareAsync(portal, cancellationToken),
                 "move" => $"MOVE {Move(statement)}",
-                _ => await RunSessionCommandAsync(statement, cancellationToken),
+                _ => await _commands.RunAsync(statement, cancellationToken),
             };
         }
 
@@ -293,7 +310,7 @@ internal sealed partial class Session
         if (copy?.Query is not null)
             return await CopyOutAsync(copy, portal, cancellationToken);
 
-        _commands.CheckCanWrite();
+        _commands.BeginWrite();
         if (Absent.IndexedTable(statement) is { } table)
             return await SkipIndexAsync(table, cancellationToken);
 
@@ -304,15 +321,10 @@ internal sealed partial class Session
         if (_runner.IsPostgres && tag == "CREATE STREAM")
             Warn("A stream's query is in DuckDB's SQL, in which for example 7 / 2 is 3.5.");
 
-        _writesInRequest += _commands.IsInBlock ? 0 : 1;
-        return tag;
-    }
+        // Some drivers expect a failure in place of a statement's response, and not after the last one.
+        if (!_commands.HasMore)
+            await _commands.EndRequestAsync(cancellationToken);
 
-    private async Task<string> RunSessionCommandAsync(Statement statement, CancellationToken cancellationToken)
-    {
-        var hasWrites = _runner.Transaction.Staged is not null;
-        var tag = await _commands.RunAsync(statement, cancellationToken);
-        _writesInRequest += hasWrites && tag == "COMMIT" ? 1 : 0;
         return tag;
     }
 
@@ -372,11 +384,8 @@ internal sealed partial class Session
 
     private ValueTask ReadyAsync(CancellationToken cancellationToken)
     {
-        if (!_commands.IsInBlock)
-            _prepared.EndTransaction(commits: true);
-
         _prepared.Recount();
-        (_isIdle, _writesInRequest) = (true, 0);
+        _isIdle = true;
         _settings.Report(_writer);
         _writer.Begin('Z').Byte(_commands.Status).End();
         return _writer.FlushAsync(cancellationToken);

@@ -2,27 +2,54 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.PgWire;
 
-/// <summary>The statements that concern only the session: settings and transaction blocks.</summary>
+/// <summary>
+/// The statements that concern only the session: settings and transaction blocks. Outside a block, each request is one transaction.
+/// </summary>
 internal sealed partial class SessionCommands(Settings settings, Prepared prepared, StatementRunner runner, Action<string> warn)
 {
     private const int MaxLength = 1024;
     private const int MaxSavepoints = 10_000;
 
-    /// <summary>The start of the block, which has no name, and its savepoints.</summary>
+    /// <summary>The start of the transaction, which has no name, and its savepoints.</summary>
     private readonly List<(string? Name, Action Restore)> _marks = [];
     private bool _hasFailed;
 
-    public bool IsInBlock => _marks.Count > 0;
+    /// <summary>Whether the client has sent BEGIN.</summary>
+    public bool IsInBlock { get; private set; }
+
+    /// <summary>Whether the request may have more statements after the current one.</summary>
+    public bool HasMore { get; set; }
 
     /// <summary>The transaction status in a ReadyForQuery message.</summary>
     public char Status => _hasFailed ? 'E' : IsInBlock ? 'T' : 'I';
+
+    private bool ContinuesAfterStatement => IsInBlock || HasMore;
 
     public static bool Handles(Statement statement) => statement.Keyword
         is "" or "begin" or "start" or "commit" or "end" or "rollback" or "abort" or "savepoint" or "release" or "set" or "reset"
         or "discard" or "deallocate" or "close" or "unlisten" or "declare" or "move" or "listen" or "notify" or "prepare"
         or "execute" or "lock";
 
-    public void Fail() => _hasFailed = IsInBlock;
+    /// <summary>Begins a transaction if there is none.</summary>
+    public void Continue()
+    {
+        if (_marks.Count > 0)
+            return;
+
+        Mark(null);
+        runner.BeginTransaction();
+    }
+
+    /// <summary>Commits the request's transaction. A block goes on.</summary>
+    public Task EndRequestAsync(CancellationToken cancellationToken) =>
+        IsInBlock ? Task.CompletedTask : EndTransactionAsync(commits: true, cancellationToken);
+
+    /// <summary>Rolls the request's transaction back. A block waits for ROLLBACK.</summary>
+    public Task FailAsync()
+    {
+        _hasFailed = IsInBlock;
+        return IsInBlock || _marks.Count == 0 ? Task.CompletedTask : EndTransactionAsync(commits: false, CancellationToken.None);
+    }
 
     public void CheckCanRun(Statement statement)
     {
@@ -30,7 +57,8 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
             throw new PgException(SqlState.FailedTransaction, "An earlier statement of this transaction block failed. Send ROLLBACK.");
     }
 
-    public void CheckCanWrite()
+    /// <summary>Refuses a write that the transaction cannot make, and decides whether it waits for the commit.</summary>
+    public void BeginWrite()
     {
         if (settings.IsReadOnly)
             throw new PgException(SqlState.ReadOnly, "This session is read-only. Set default_transaction_read_only to off.");
@@ -41,12 +69,14 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         if (settings.IsRepeatable)
             throw new PgException(SqlState.InTransaction, "A block with REPEATABLE READ cannot write. Use READ COMMITTED.");
 
-        if (IsInBlock && !runner.IsPostgres)
+        if (ContinuesAfterStatement && !runner.IsPostgres)
         {
             throw new PgException(
                 SqlState.InTransaction,
                 $"A transaction block can write only in the database {Translator.Database}. Connect to that, or turn on autocommit.");
         }
+
+        runner.Transaction.StagesWrites = ContinuesAfterStatement || runner.Transaction.Staged is not null;
     }
 
     /// <summary>Answers SHOW for a setting. Returns null for other statements, such as SHOW TABLES.</summary>
@@ -72,7 +102,12 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
                 Begin(modes);
                 return "BEGIN";
             case ["commit" or "end" or "rollback" or "abort"]:
-                return await EndBlockAsync(commits: words[0] is "commit" or "end" && !_hasFailed, cancellationToken);
+                var commits = words[0] is "commit" or "end" && !_hasFailed;
+                if (!commits && !IsInBlock && runner.Transaction.Staged is null)
+                    warn("There is no transaction block to roll back. Earlier requests stay committed.");
+
+                await EndTransactionAsync(commits, cancellationToken);
+                return commits ? "COMMIT" : "ROLLBACK";
             case ["savepoint", var name]:
                 await runner.FlushAsync(cancellationToken);
                 Mark(IsInBlock ? name : throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction block."));
@@ -87,7 +122,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
                 break;
             case ["set", "transaction", .. var modes]:
                 SetReadOnly(ReadModes(modes));
-                SetIsolation(modes, isLocal: IsInBlock);
+                SetIsolation(modes, isLocal: ContinuesAfterStatement);
                 break;
             case ["set", "session", "characteristics", "as", "transaction", .. var modes]:
                 SetIsolation(modes, isLocal: false);
@@ -96,7 +131,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
             case [] or ["set", "session", "authorization", "default"] or ["unlisten", _] or ["discard", "plans" or "sequences" or "temp"]:
                 // Connection pools reset these, and a session has none of them.
                 break;
-            case ["set", "local", ..] when !IsInBlock:
+            case ["set", "local", ..] when !ContinuesAfterStatement:
                 warn("SET LOCAL has no effect outside a transaction block.");
                 break;
             case ["set", var scope, ..]:
@@ -166,10 +201,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         // A refused mode opens no block.
         var isReadOnly = ReadModes(modes);
         SetIsolation(modes, isLocal: true);
-        if (!IsInBlock)
-            Mark(null);
-
-        runner.Transaction.IsOpen = true;
+        IsInBlock = true;
         SetReadOnly(isReadOnly);
     }
 
@@ -181,13 +213,12 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
 
     private void SetReadOnly(bool? isReadOnly)
     {
-        if (IsInBlock && isReadOnly is { } given)
+        if (ContinuesAfterStatement && isReadOnly is { } given)
         {
             settings.Set("transaction_read_only", given ? "on" : "off", isLocal: true);
         }
         else if (isReadOnly == true)
         {
-            // In PostgreSQL, this would keep the rest of the request from writing.
             throw new PgException(SqlState.NoTransaction, "SET TRANSACTION READ ONLY needs a transaction block. Send BEGIN first.");
         }
     }
@@ -205,18 +236,18 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         settings.Set(name, value is ["default"] ? null : string.Concat(value), isLocal);
     }
 
-    private async Task<string> EndBlockAsync(bool commits, CancellationToken cancellationToken)
+    private async Task EndTransactionAsync(bool commits, CancellationToken cancellationToken)
     {
         try
         {
             if (commits)
                 await runner.CommitBlockAsync(cancellationToken);
 
-            return EndBlock(commits);
+            End(commits);
         }
         catch (PgException)
         {
-            EndBlock(commits: false);
+            End(commits: false);
             throw;
         }
         finally
@@ -225,17 +256,15 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         }
     }
 
-    private string EndBlock(bool commits)
+    private void End(bool commits)
     {
-        if (!commits && !IsInBlock)
-            warn("There is no transaction block to roll back. Statements that have written stay committed.");
-        else if (!commits)
+        if (!commits)
             _marks[0].Restore();
 
         settings.Values = (settings.Values.Lasting, settings.Values.Lasting);
         prepared.EndTransaction(commits);
         _marks.Clear();
-        return commits ? "COMMIT" : "ROLLBACK";
+        IsInBlock = false;
     }
 
     private void Mark(string? name)

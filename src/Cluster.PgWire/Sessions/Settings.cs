@@ -126,7 +126,7 @@ internal sealed partial class Settings
         }
     }
 
-    /// <summary>Only a translation names all its tables, so that they can get a version.</summary>
+    /// <summary>Only a translation names all its sources, so that files can be refused.</summary>
     private void CheckRepeatable(bool isLocal)
     {
         if (!isLocal || !_isPostgres)

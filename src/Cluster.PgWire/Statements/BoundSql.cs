@@ -72,6 +72,9 @@ internal sealed partial class BoundSql
 
     public Dictionary<string, object?> Values { get; } = [];
 
+    /// <summary>How silos must read the statement's views and tables; null for the latest rows at the current time.</summary>
+    public Moment? Moment { get; set; }
+
     /// <summary>Converts an index in <see cref="Text"/> to one in the original text.</summary>
     public int OriginalIndex(int index)
     {

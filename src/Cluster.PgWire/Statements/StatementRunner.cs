@@ -10,6 +10,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private readonly Lock _gate = new();
     private CancellationTokenSource? _running;
     private volatile bool _isCanceled;
+    private DateTimeOffset _requestedAt;
 
     /// <summary>Whether statements have PostgreSQL's meaning, and not DuckDB's.</summary>
     public bool IsPostgres { get; } = login.Startup.GetValueOrDefault("database") == Translator.Database;
@@ -28,8 +29,11 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         }
     }
 
-    /// <summary>Discards a cancellation that arrived while the session was idle.</summary>
-    public void BeginRequest() => _isCanceled = false;
+    /// <summary>Notes the time of a request, and discards a cancellation that arrived while the session was idle.</summary>
+    public void BeginRequest() => (_isCanceled, _requestedAt) = (false, time.GetUtcNow());
+
+    /// <summary>As in PostgreSQL, a transaction has the time of the request in which it begins.</summary>
+    public void BeginTransaction() => Transaction.Moment = IsPostgres ? new(_requestedAt, null, ReadsOnlyTables: false) : null;
 
     public void ThrowIfCanceled()
     {
@@ -147,12 +151,13 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         : Task.CompletedTask;
 
     private Task<(string Command, long? Rows)> ApplyAsync(BoundSql sql, Statement? statement, CancellationToken stop) =>
-        Transaction.IsOpen ? LocateErrorAsync(Transaction.StageAsync(sql.Text, stop), sql, null) : CommitAsync(sql, statement, stop);
+        Transaction.StagesWrites ? LocateErrorAsync(Transaction.StageAsync(sql.Text, stop), sql, null) : CommitAsync(sql, statement, stop);
 
     private async Task<(string Command, long? Rows)> CommitAsync(BoundSql sql, Statement? statement, CancellationToken stop)
     {
         try
         {
+            sql.Moment = Transaction.Moment;
             var (command, rows, warnings) = await LocateErrorAsync(backend.WriteAsync(sql, stop), sql, statement);
             warnings.ToList().ForEach(warn);
             return (command, rows);
@@ -185,7 +190,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 if (values is not null && translator.Dropped is { } dropped)
                     Translator.ThrowIfViewsUse(dropped, await backend.ListTablesAsync(withColumns: false, stop));
 
-                return translation;
+                return translation is null || translator.IsCreatingView ? translation : WithFixedTimes(translation);
             }
             catch (PgException) when (translator.Missing is { } source)
             {
@@ -217,6 +222,12 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 views[source] = Translator.OwnTextIn($"{definition.Rows.First()[0]}") ?? throw new PgException(e.State, e.Message);
             }
         }
+    }
+
+    private Translation WithFixedTimes(Translation translation)
+    {
+        var sql = FixedClock.Replace(translation.Sql, "now", Transaction.Moment?.Now ?? _requestedAt);
+        return translation with { Sql = FixedClock.Replace(sql, "get_current_timestamp", _requestedAt) };
     }
 
     private async Task<List<(string Name, string Type)>> LookUpAsync(string source, CancellationToken stop) =>
@@ -252,6 +263,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private async Task<ResultSet> SendAsync(
         BoundSql sql, Statement? statement, bool warns, CancellationToken stop, IReadOnlyList<PgColumn>? columns = null)
     {
+        sql.Moment = Transaction.Moment;
         var (arrow, warnings) = await LocateErrorAsync(backend.QueryAsync(sql, stop), sql, statement);
         warnings.Where(_ => warns).ToList().ForEach(warn);
         try

@@ -144,7 +144,7 @@ internal sealed partial class Transaction
                 ? places.ConvertAll(place => place < 0 ? "NULL" : values[place])
                 : throw new PgException(SqlState.SyntaxError, $"Each row of VALUES needs {names.Count} values."));
         var all = rows.SelectMany(row => row);
-        if (with.Length > 0 || all.Any(value => TypeNote.In(value).Any()))
+        if (with.Length > 0 || all.Any(value => TypeNote.In(value).Any() || IsRandom(value)))
             return await AddAsync(table, await ReadAsync(with + (table with { Values = [.. rows] }).ValueRows, stop), stop);
 
         // Drivers send a statement for each row, so constants wait here until they are worth a file.
@@ -154,6 +154,8 @@ internal sealed partial class Transaction
 
         return rows.Count;
     }
+
+    private static bool IsRandom(string sql) => Tokens.Of(sql).Any(token => token.Text == "random");
 
     /// <summary>Stages an UPDATE or a DELETE.</summary>
     private async Task<long> ChangeAsync(DialectReader reader, CancellationToken stop)
@@ -181,7 +183,7 @@ internal sealed partial class Transaction
         var condition = reader.Take("where") ? await ReadAsync(reader.SkipTo(), stop)
             : reader.Next is "" ? "true"
             : throw NotInBlock("In a transaction block, UPDATE cannot have FROM, nor DELETE have USING. A subquery can replace them");
-        if (Tokens.Of(condition).Any(token => token.Text == "random"))
+        if (IsRandom(condition))
             throw NotInBlock("A transaction block tests a condition again at COMMIT, so the condition cannot have random()");
 
         // The condition is evaluated once for each row. Origin 0 is a new row that stays, 1 one that changes, and 2 a stored one.
@@ -225,7 +227,7 @@ internal sealed partial class Transaction
     {
         _files.Add(backend.NewFile(".parquet"));
         var file = SqlText.Quoted(_files[^1]);
-        var (_, rows, warnings) = await backend.WriteAsync(new($"COPY ({query}) TO {file}", []), stop);
+        var (_, rows, warnings) = await backend.WriteAsync(new($"COPY ({query}) TO {file}", []) { Moment = Moment }, stop);
         warnings.ToList().ForEach(warn);
         return (file, rows ?? 0);
     }
@@ -236,7 +238,7 @@ internal sealed partial class Transaction
 
     private async Task<List<object?[]>> AskAsync(string query, CancellationToken stop)
     {
-        await using var arrow = (await backend.QueryAsync(new(query, []), stop)).Arrow;
+        await using var arrow = (await backend.QueryAsync(new(query, []) { Moment = Staged is null ? null : Moment }, stop)).Arrow;
         return [.. ResultSet.Read(arrow).Rows];
     }
 }

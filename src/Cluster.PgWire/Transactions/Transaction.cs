@@ -8,7 +8,11 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
     /// <summary>Under REPEATABLE READ, the tables as they were at the block's first query.</summary>
     private IReadOnlyList<CatalogTable>? _snapshot;
 
-    public bool IsOpen { get; set; }
+    /// <summary>Whether a write waits for the end of the transaction. Otherwise it is the only one and the last statement.</summary>
+    public bool StagesWrites { get; set; }
+
+    /// <summary>Null in DuckDB's SQL.</summary>
+    public Moment? Moment { get; set; }
 
     /// <summary>The block's writes; null if it has none.</summary>
     public StagedTable? Staged { get; set; }
@@ -51,9 +55,8 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
             .Select(at => (Name: tokens[at], Alias: tokens[at + 2])).Reverse().ToList();
         if (Staged is not { } staged)
         {
-            var versions = await VersionsAsync(tables.ConvertAll(table => table.Name.Value), stop);
-            return tables.Zip(versions).Where(table => table.Second is not null)
-                .Aggregate(sql, (text, table) => text.Insert(table.First.Alias.End, $" AT (VERSION => {table.Second})"));
+            await RepeatAsync(tables.ConvertAll(table => table.Name.Value), stop);
+            return sql;
         }
 
         await ThrowIfBlindAsync([.. tables.Select(table => table.Name.Value).Where(name => !staged.IsNamed(name))], stop);
@@ -74,25 +77,23 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
         var names = tokens.Where((_, at) => (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1))
             is (_, "from" or "join" or "table" or "," or "(", not ".") or ("public" or "\"public\"", ".", _))
             .Select(token => token.Value).ToList();
-        if (Staged is not null)
-            await ThrowIfBlindAsync(names, stop);
-        else if (await backend.ListTablesAsync(withColumns: false, stop) is var tables && names.Exists(name => Find(tables, name) != null))
-            warn("A query of the catalog reads the latest rows of a table, also under REPEATABLE READ.");
+        await (Staged is null ? RepeatAsync([], stop) : ThrowIfBlindAsync(names, stop));
     }
 
     /// <summary>Forgets the block, and deletes its temporary files.</summary>
     public async Task EndAsync()
     {
         List<string> files = [.. _files];
-        (IsOpen, Staged, _snapshot) = (false, null, null);
+        (StagesWrites, Staged, _snapshot) = (false, null, null);
         _files.Clear();
-        await Parallel.ForEachAsync(files, async (file, _) => await backend.DeleteFileAsync(file));
+        if (files.Count > 0)
+            await Parallel.ForEachAsync(files, async (file, _) => await backend.DeleteFileAsync(file));
     }
 
     private static PgException NoTable(string name) => new(SqlState.UnknownTable, $"There is no table {name}.");
 
     private static PgException NotInBlock(string reason) =>
-        new(SqlState.InTransaction, $"{reason}. Send ROLLBACK, and run this statement after a COMMIT or with autocommit.");
+        new(SqlState.InTransaction, $"{reason}. Run this statement by itself, outside a transaction block.");
 
     private static CatalogTable? Find(IEnumerable<CatalogTable> tables, string name) =>
         tables.FirstOrDefault(table => table.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
@@ -112,21 +113,22 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
         }
     }
 
-    /// <summary>Returns the version of each table in the block's snapshot, and null for any other source.</summary>
-    private async Task<List<long?>> VersionsAsync(List<string> names, CancellationToken stop)
+    /// <summary>Takes the block's snapshot at its first query. Refuses a later query whose sources do not fit it.</summary>
+    private async Task RepeatAsync(List<string> sources, CancellationToken stop)
     {
         var (isFirst, latest) = (_snapshot is null, await backend.ListTablesAsync(withColumns: false, stop));
         _snapshot ??= latest;
-        return names.ConvertAll(name =>
+        var versions = _snapshot.Where(table => table.Version is not null).DistinctBy(table => table.Location);
+        Moment = new(Moment!.Now, versions.ToDictionary(table => table.Location!, table => table.Version!.Value), !isFirst);
+        foreach (var name in sources)
         {
             var (then, now) = (Find(_snapshot, name), Find(latest, name));
             if (then?.Location != now?.Location || (then?.Version is not null && !then.Columns.SequenceEqual(now!.Columns)))
                 throw new PgException(SqlState.Conflict, $"The table {name} was created or altered during this block. Run it again.");
 
-            if (then?.Version is null && !isFirst)
-                warn("A view or a file gives its latest rows, also under REPEATABLE READ. They may not fit the block's earlier queries.");
-
-            return then?.Version;
-        });
+            // Silos check the sources of views. A query that names only files does not reach that check.
+            if (now is null && !isFirst)
+                throw NotInBlock("Under REPEATABLE READ, only a block's first query can read a file");
+        }
     }
 }

@@ -189,7 +189,10 @@ public sealed class ClusterSql
 
     private SqlQuestion Question(SqlQuery query) => new(
         query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
-        Number: Interlocked.Increment(ref _queries));
+        Number: Interlocked.Increment(ref _queries))
+    {
+        Moment = query.Moment,
+    };
 
     private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(
         SqlQuery query, bool asArrow, string[]? decimals, CancellationToken cancellationToken, Lazy<Stream>? file = null)

@@ -41,6 +41,10 @@ internal sealed record SqlQuestion(
     [Id(6)]
     public string[]? DecimalColumns { get; init; }
 
+    /// <summary>Null to read the latest rows at the current time.</summary>
+    [Id(7)]
+    public SqlMoment? Moment { get; init; }
+
     /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. Not serialized, so a client cannot make a query write.</summary>
     [field: NonSerialized]
     public string? Output { get; init; }
@@ -49,6 +53,14 @@ internal sealed record SqlQuestion(
     [field: NonSerialized]
     public Protocol.QueryInputs? Inputs { get; init; }
 }
+
+/// <summary>The state of the world that a PostgreSQL client's transaction reads, also through views.</summary>
+/// <param name="Now">The value of <c>now()</c> in views.</param>
+/// <param name="Versions">The version of each table by its folder; null for the latest ones.</param>
+/// <param name="ReadsOnlyTables">Whether files and the views of streams are refused, because they cannot be read as they were.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlMoment")]
+internal sealed record SqlMoment(
+    [property: Id(0)] DateTimeOffset Now, [property: Id(1)] Dictionary<string, long>? Versions, [property: Id(2)] bool ReadsOnlyTables);
 
 /// <summary>The outcome of a query: a table or an error.</summary>
 /// <param name="Table">The encoded result (see <see cref="SqlTable.Read"/>), or its first piece.</param>

@@ -49,6 +49,8 @@ public sealed class SqlQuery
     /// </summary>
     public string? Folder { get; set; }
 
+    internal SqlMoment? Moment { get; set; }
+
     /// <summary>Creates a query from raw SQL. Do not put untrusted values in the text; pass them as parameters.</summary>
     /// <param name="text">The SQL text, with <c>$name</c> for each parameter.</param>
     /// <param name="parameters">The values by name, without the <c>$</c>. The query must use all of them.</param>

@@ -39,11 +39,12 @@ public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
             ["Cluster__Dashboard__Users__vera__Token"] = LoneDashboard.ViewersToken,
         }, Token);
 
-        await ExecuteAsync("""
+        await ExecuteAsync(
+            """
             CREATE TABLE big_sales AS SELECT id, city, price::DECIMAL(10, 2) AS price, DATE '2026-01-01' + id AS sold
-            FROM (VALUES (1, 'Oslo', 1.25), (2, 'Zürich', 20.75), (3, 'x''; --', 3.25), (4, 'L''Aquila', 0.05)) t(id, city, price);
-            CREATE VIEW cities AS SELECT city FROM big_sales
-            """);
+            FROM (VALUES (1, 'Oslo', 1.25), (2, 'Zürich', 20.75), (3, 'x''; --', 3.25), (4, 'L''Aquila', 0.05)) t(id, city, price)
+            """,
+            "CREATE VIEW cities AS SELECT city FROM big_sales");
         await using var cli = Cluster.Run("sql", Query.Replace(" ? AND city <> ?", " 1 AND id <> 3", StringComparison.Ordinal), "--csv");
         Assert.True(await cli.HasEndedAsync());
         Rows = [.. cli.Output.Split('\n', StringSplitOptions.TrimEntries).Where(line => line is [>= '0' and <= '9', ',', ..])];
@@ -69,16 +70,19 @@ public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
         if (_secured is not null)
         {
             await _secured.DisposeAsync();
-            await ExecuteAsync("DROP VIEW IF EXISTS cities; DROP TABLE IF EXISTS big_sales");
+            await ExecuteAsync("DROP VIEW IF EXISTS cities", "DROP TABLE IF EXISTS big_sales");
         }
     }
 
     /// <summary>Uses the cluster's own dashboard, which has neither TLS nor tokens.</summary>
-    private async Task ExecuteAsync(string statements)
+    private async Task ExecuteAsync(params string[] statements)
     {
         await using var open = NpgsqlDataSource.Create(
             $"Host=127.0.0.1;Port={Cluster.SqlPort};Username=any;GSS Encryption Mode=Disable;Timeout=120;Command Timeout=120");
-        await using var command = open.CreateCommand(statements);
-        await command.ExecuteNonQueryAsync();
+        foreach (var statement in statements)
+        {
+            await using var command = open.CreateCommand(statement);
+            await command.ExecuteNonQueryAsync();
+        }
     }
 }

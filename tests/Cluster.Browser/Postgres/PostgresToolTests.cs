@@ -10,6 +10,12 @@ public sealed class PostgresToolTests(RunningCluster cluster, PostgresMeaningTes
     [LongFact]
     public Task Transactions_HaveEqualResults() => CheckAsync("transactions");
 
+    [LongFact]
+    public Task Request_WithSeveralStatements_IsOneTransaction() => CheckAsync("requests");
+
+    [LongFact]
+    public Task Now_StandsStillInABlock_AlsoInViews() => CheckAsync("clock");
+
     [LongestFact]
     public Task RandomTransactions_HaveEqualResults() => CheckAsync("random_transactions");
 

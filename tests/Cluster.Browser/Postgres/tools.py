@@ -1,5 +1,5 @@
 """Runs transactions and real tools against Cluster and PostgreSQL. Arguments: a check, the two ports, and the folder of the main store."""
-import os, pathlib, random, subprocess, sys, tempfile, time
+import contextlib, os, pathlib, random, subprocess, sys, tempfile, time
 
 import psycopg
 
@@ -121,12 +121,55 @@ def check_isolation():
     OURS.execute("commit; begin isolation level repeatable read; select 1")
     OTHER.execute(insert)
     same([(1, 11), (2, 20)], answer(OURS, "select * from staged order by id"))
-    warnings = []
-    OURS.add_notice_handler(lambda notice: warnings.append(notice.message_primary))
-    same([(3,)], answer(OURS, "select count(*) from staged_view"))
-    assert "latest rows" in warnings[0], warnings
+    same([(2,)], answer(OURS, "select count(*) from staged_view"))
+    same([(2,)], answer(OURS, "select count(*) from pg_class, staged where relname = 'staged'"))
     refuses("25001", "cannot write", insert)
     same([(3,)], answer(OURS, "select count(*) from staged"))
+
+    # A file has no versions, so only the first query can read it, also through a view in DuckDB's SQL.
+    with tempfile.TemporaryDirectory(dir=pathlib.Path(STORE).parent.parent) as folder, psycopg.connect(URLS[0], dbname="cluster") as duck:
+        file, repeats, duck.autocommit = pathlib.Path(folder, "one.csv"), "begin isolation level repeatable read", True
+        file.write_text("id\n1\n")
+        duck.execute(f"create or replace view staged_view as select id from '{file}' union all select id from staged")
+        refuses("25001", "first query", repeats, "select * from staged_view", "select * from staged_view")
+        refuses("25001", "first query", repeats, f"select * from '{file}'", f"select * from '{file}'")
+        duck.execute("create or replace view staged_view as with rows as (from staged) from rows")
+        OURS.execute(f"{repeats}; select 1")
+        duck.execute(insert)
+        same([(3,)], answer(OURS, "select count(*) from staged_view"))
+
+
+def check_requests():
+    """The statements of one message, or those before one Sync, commit together."""
+    compare("create table staged (id int)")
+    for request in ["insert into staged values (3); insert into staged values (1 / 0)", "insert into staged values (4); select nope",
+                    "insert into staged values (5); commit; insert into staged values (6); select 1 / 0",
+                    "insert into staged values (7); begin; insert into staged values (8); rollback",
+                    "insert into staged values (9); rollback; insert into staged values (10); update staged set id = -id",
+                    "set statement_timeout = '5min'; select 1 / 0", "set local statement_timeout = '5min'; select 1"]:
+        same(answer(REAL, request), answer(OURS, request), request)
+        compare("select * from staged order by id; show statement_timeout")
+    for divisors in [1, 0, 2], [1, 2]:
+        for connection in OURS, REAL:
+            with contextlib.suppress(psycopg.errors.DivisionByZero):
+                connection.cursor().executemany("insert into staged values (100 / %s)", [(divisor,) for divisor in divisors])
+        compare("select * from staged order by id")
+    refuses("25001", "one at a time", "insert into staged values (11); delete from goods")
+    compare("select * from staged order by id")
+
+
+def check_clock():
+    compare("""
+        create table staged (id int, seen timestamptz, dice float8); insert into staged values (1, '2020-01-01'), (2, '2020-01-01')
+        create view staged_view as select id, seen, now() as asked from staged
+        begin; select count(*) from staged_view where asked = now(); select statement_timestamp() > now()
+        update staged set seen = now() where id = 1; delete from staged where seen < current_timestamp
+        insert into staged values (3, now()); select count(distinct seen) from staged; commit
+        select id from staged order by id; select count(distinct seen) from staged; select count(*) from staged_view where asked > seen""")
+    OURS.execute("begin; insert into staged values (4, null, random())")
+    dice = answer(OURS, "select dice from staged where id = 4")
+    OURS.execute("commit")
+    same(dice, answer(OURS, "select dice from staged where id = 4"))
 
 
 def check_absent():
@@ -211,5 +254,6 @@ try:
     globals()[f"check_{CHECK}"]()
 finally:
     for connection in OURS, REAL:
-        connection.execute("rollback; drop view if exists staged_view; drop table if exists staged")
+        for cleanup in "rollback", "drop view if exists staged_view", "drop table if exists staged":
+            connection.execute(cleanup)
     REAL.execute("drop extension if exists postgres_fdw cascade; drop schema if exists remote")

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
@@ -51,6 +52,7 @@ internal sealed class QueryBinder
     private readonly StoreListing _listing;
     private readonly TableInputs _tables;
     private IReadOnlyList<CatalogEntry>? _entries;
+    private SqlMoment? _moment;
     private string? _opaque;
     private int _viewUses;
 
@@ -84,6 +86,7 @@ internal sealed class QueryBinder
     /// <exception cref="ClusterException">A stream's view cannot be read.</exception>
     public async Task<BoundQuery> BindAsync(SqlQuestion question, WorkerFrame names, CancellationToken cancellationToken)
     {
+        (_moment, _tables.Versions) = (question.Moment, question.Moment?.Versions);
         _tables.TimeOf = time => TimeOfAsync(_workers, question with { Text = time }, cancellationToken);
         var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
         var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
@@ -115,6 +118,14 @@ internal sealed class QueryBinder
             var entry = await FindAsync(name.Table, cancellationToken).ConfigureAwait(false);
             if (name.At is not null && entry?.Location is null)
                 throw new TableException($"{name.Table ?? name.Paths[0]} is not a table, and only tables have versions. Remove AT.");
+
+            var isOtherSource = entry is null && !found.Defined.Contains(name.Table, StringComparer.OrdinalIgnoreCase);
+            if (isOtherSource && !IsDescribed(name) && _moment is { ReadsOnlyTables: true })
+            {
+                throw new TableException(
+                    $"Under REPEATABLE READ, only a block's first query can read {name.Table ?? name.Paths[0]}, because a file or a "
+                    + "stream's view has no versions. Use READ COMMITTED, or store its rows in a table.");
+            }
 
             if (entry?.ViewSql is not null)
             {
@@ -216,7 +227,8 @@ internal sealed class QueryBinder
                 $"A query may nest views {MaxViewDepth} deep and use them {MaxViewUses} times. Store some of them as tables.");
         }
 
-        var question = new SqlQuestion(view.ViewSql!, new byte[sizeof(int)], view.ViewFolder ?? "", 0);
+        var sql = _moment is null ? view.ViewSql! : FixedClock.Replace(view.ViewSql!, "now", _moment.Now);
+        var question = new SqlQuestion(sql, new byte[sizeof(int)], view.ViewFolder ?? "", 0);
         var names = await _workers.AskAsync(question, request => request with { OnlyNames = true }, cancellationToken)
             .ConfigureAwait(false);
         var text = names.Kind == WorkerFrameKind.Names

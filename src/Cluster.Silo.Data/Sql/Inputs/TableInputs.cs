@@ -13,15 +13,15 @@ internal sealed class TableInputs(DeltaTables logs)
 
     public bool IsEmpty => _uses.Count == 0;
 
-    /// <summary>
-    /// The tables whose rows are read, except the one that a statement changes. A read of a version counts too, because REPEATABLE READ
-    /// names the newest one.
-    /// </summary>
+    /// <summary>The tables whose rows are read, in any version, except the one that a statement changes.</summary>
     public IEnumerable<(string Name, TableSnapshot Table)> Current => _uses
         .Where(use => !use.Use.IsDescribed && use.Table != Target?.Table).OrderBy(use => use.Use.At is not null)
         .Select(use => (Name: use.Name.Split('@')[0], use.Table)).DistinctBy(use => use.Name);
 
     public ChangeTarget? Target { get; set; }
+
+    /// <summary>The version of each table by its folder, for the uses that name none; null for the latest ones.</summary>
+    public Dictionary<string, long>? Versions { get; set; }
 
     /// <summary>Evaluates the expression of <c>AT (TIMESTAMP => ...)</c>.</summary>
     public Func<string, Task<DateTimeOffset>>? TimeOf { get; set; }
@@ -40,6 +40,12 @@ internal sealed class TableInputs(DeltaTables logs)
             var newest = await logs.ReadAsync(entry.Location!, null, cancellationToken).ConfigureAwait(false);
             key.Version = await TableHistory.VersionAtAsync(newest, await TimeOf!(time).ConfigureAwait(false), cancellationToken)
                 .ConfigureAwait(false);
+        }
+        else if (use.At is null && Versions is not null)
+        {
+            key.Version = Versions.TryGetValue(entry.Location!, out var version)
+                ? version
+                : throw new TableException($"The table {entry.Name} was created during this block. Run it again.");
         }
 
         if (!_snapshots.TryGetValue(key, out var table))
