@@ -1,4 +1,5 @@
 using Cluster.EntityFrameworkCore;
+using Cluster.Transactions.Running;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -43,6 +44,8 @@ public static class DbContextStepExtensions
 
         SingleAttemptStrategy.Use(context);
         var joined = context.Database.CurrentTransaction;
+        if (joined is null && TransactionScope.FindActive() is { } scope)
+            throw AmbientTransaction.Refusal("SagaStep.ApplyAsync", scope, "its context is not enlisted", "Call tx.EnlistAsync first");
 
         // A joined transaction may be retried, so only a second change in the same one is certain to be a mistake.
         var participant = joined is null ? $"The database of {context.GetType().Name}" : $"The transaction {joined.TransactionId}";

@@ -68,6 +68,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
                     return;
 
                 overtaken = transaction.Name;
+                using var outside = ClusterTransaction.Suppress();
                 await from.WriteAsync(7, cancellationToken: Cancel);
             },
             LongTimeout,

@@ -40,12 +40,10 @@ public sealed partial class ClusterData
     /// <param name="options">The job to run.</param>
     /// <param name="cancellationToken">Cancels the wait. The job may still have been accepted.</param>
     /// <exception cref="ArgumentException">An option is out of range, or the ID belongs to a job with different options.</exception>
-    public async Task<DataJob> StartAsync(string jobId, JobOptions options, CancellationToken cancellationToken = default)
+    public Task<DataJob> StartAsync(string jobId, JobOptions options, CancellationToken cancellationToken = default)
     {
-        JobOptionsValidation.ThrowIfInvalid(jobId, options);
-        await _grains.GetGrain<IJobGrain>(jobId).SubmitAsync(JobOptionsValidation.Portable(options), cancellationToken)
-            .ConfigureAwait(false);
-        return Get(jobId);
+        AmbientTransaction.ThrowIfInside(nameof(ClusterData));
+        return SubmitAsync(jobId, options, cancellationToken);
     }
 
     /// <summary>
@@ -83,8 +81,12 @@ public sealed partial class ClusterData
     /// <exception cref="JobFailedException">The job failed. The message gives the cause.</exception>
     /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public Task<JobResult> WordCountAsync(
-        WordCountOptions options, IProgress<JobStatus>? progress = null, CancellationToken cancellationToken = default) =>
-        RunAsync(NewJobId(), options, progress, cancellationToken);
+        WordCountOptions options, IProgress<JobStatus>? progress = null, CancellationToken cancellationToken = default)
+    {
+        if (options is { Output: not null })
+            AmbientTransaction.ThrowIfInside(nameof(ClusterData));
+        return RunAsync(NewJobId(), options, progress, cancellationToken);
+    }
 
     internal static string NewJobId() => Guid.CreateVersion7().ToString("N");
 
@@ -92,17 +94,25 @@ public sealed partial class ClusterData
     internal async Task<JobResult> RunAsync(
         string jobId, JobOptions options, IProgress<JobStatus>? progress, CancellationToken cancellationToken)
     {
-        var job = await StartAsync(jobId, options, cancellationToken).ConfigureAwait(true);
+        var job = await SubmitAsync(jobId, options, cancellationToken).ConfigureAwait(true);
         try
         {
             return await job.WaitAsync(progress, cancellationToken).ConfigureAwait(true);
         }
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
-            await job.CancelAsync(CancellationToken.None).ConfigureAwait(false);
+            await _grains.GetGrain<IJobGrain>(jobId).CancelAsync(CancellationToken.None).ConfigureAwait(false);
             ExceptionDispatchInfo.Throw(cancelled);
             throw;
         }
+    }
+
+    private async Task<DataJob> SubmitAsync(string jobId, JobOptions options, CancellationToken cancellationToken)
+    {
+        JobOptionsValidation.ThrowIfInvalid(jobId, options);
+        await _grains.GetGrain<IJobGrain>(jobId).SubmitAsync(JobOptionsValidation.Portable(options), cancellationToken)
+            .ConfigureAwait(false);
+        return Get(jobId);
     }
 
     /// <summary>Gets a handle to the job with the given ID, without contacting the cluster.</summary>

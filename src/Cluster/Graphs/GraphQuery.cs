@@ -30,6 +30,7 @@ public sealed class GraphQuery<T>
     /// <summary>Writes all vertices to a CSV file. See <see cref="RunAsync"/>.</summary>
     public Task<GraphResult<T>> WriteCsvAsync(string path, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(GraphQuery<>));
         ArgumentException.ThrowIfNullOrEmpty(path);
         return ComputeAsync(0, path, ".csv", escapeFormulas: false, null, cancellationToken);
     }
@@ -37,6 +38,7 @@ public sealed class GraphQuery<T>
     /// <summary>Writes all vertices to a Parquet file. See <see cref="RunAsync"/>.</summary>
     public Task<GraphResult<T>> WriteParquetAsync(string path, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(GraphQuery<>));
         ArgumentException.ThrowIfNullOrEmpty(path);
         return ComputeAsync(0, path, ".parquet", escapeFormulas: false, null, cancellationToken);
     }
@@ -53,8 +55,12 @@ public sealed class GraphQuery<T>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<GraphResult<T>> RunAsync(
         int top = 10, string? output = null, bool escapeFormulas = false, IProgress<TrainingProgress>? progress = null,
-        CancellationToken cancellationToken = default) =>
-        ComputeAsync(top, output, null, escapeFormulas, progress, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        if (output is not null)
+            AmbientTransaction.ThrowIfInside(nameof(GraphQuery<>));
+        return ComputeAsync(top, output, null, escapeFormulas, progress, cancellationToken);
+    }
 
     private async Task<GraphResult<T>> ComputeAsync(
         int top, string? output, string? format, bool escapeFormulas, IProgress<TrainingProgress>? progress,

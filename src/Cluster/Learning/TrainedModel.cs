@@ -109,8 +109,11 @@ public sealed class TrainedModel
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<PredictionFile> PredictToFileAsync(
         LearningTable table, string output, PredictionOptions? options = null, IProgress<TrainingProgress>? progress = null,
-        CancellationToken cancellationToken = default) =>
-        PredictionFile.WriteAsync(_model, null, table, output, options, progress, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(TrainedModel));
+        return PredictionFile.WriteAsync(_model, null, table, output, options, progress, cancellationToken);
+    }
 
     /// <summary>
     /// Saves the model and its preprocessing as an ONNX file that any ONNX runtime can use. The file has one named input per column.
@@ -118,8 +121,11 @@ public sealed class TrainedModel
     /// </summary>
     /// <param name="path">A file on this machine or in a store. An existing file is replaced.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
-    public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default) =>
-        _work.Files.WriteAsync(path, _model, cancellationToken);
+    public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(TrainedModel));
+        return _work.Files.WriteAsync(path, _model, cancellationToken);
+    }
 
     /// <summary>
     /// Saves the weights of a <see cref="NeuralNet"/> for PyTorch's <c>load_state_dict(torch.load(path))</c>. The file does not include the
@@ -133,6 +139,7 @@ public sealed class TrainedModel
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task SaveStateDictAsync(string path, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(TrainedModel));
         var result = await _work.RunAsync<StateDictResult>(new StateDictTask(_model), null, cancellationToken).ConfigureAwait(false);
         await _work.Files.WriteAsync(path, result.File, cancellationToken).ConfigureAwait(false);
     }

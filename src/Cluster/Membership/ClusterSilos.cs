@@ -32,6 +32,7 @@ public sealed class ClusterSilos
     /// </exception>
     public async Task LeaveAsync(string silo, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSilos));
         ArgumentException.ThrowIfNullOrEmpty(silo);
         var (time, fewest) = (TimeProvider.System, int.MaxValue);
         var movedAt = time.GetTimestamp();

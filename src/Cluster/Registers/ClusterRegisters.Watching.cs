@@ -75,6 +75,7 @@ public sealed partial class ClusterRegisters
     public async Task StartPartitionDrillAsync(
         IReadOnlyCollection<string> cutOff, TimeSpan cutFor, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterRegisters));
         ArgumentNullException.ThrowIfNull(cutOff);
         if (cutFor < TimeSpan.FromSeconds(1) || cutFor > LongestCut)
             throw new ArgumentOutOfRangeException(nameof(cutFor), cutFor, $"A partition must last 1 to {LongestCut.TotalSeconds:0} s.");

@@ -3,6 +3,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
 using Cluster.Registers.Typing;
+using Cluster.Transactions.Registers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 
@@ -301,14 +302,18 @@ public sealed partial class ClusterRegisters
     }
 
     internal async Task<RegisterReply> SendAsync(RegisterOp op, ConsistencyLevel? level, CancellationToken cancellationToken) =>
-        Checked(await _client.Value.ExecuteAsync(op, cancellationToken, isNewWork: true).ConfigureAwait(false), op, level);
+        JoinedRegisters.TryJoin(this, op, cancellationToken) is { } joined
+            ? await joined.ConfigureAwait(false)
+            : Checked(await _client.Value.ExecuteAsync(op, cancellationToken, isNewWork: true).ConfigureAwait(false), op, level);
 
     /// <summary>Runs a strong operation of a lease or of a started transaction, ahead of those that wait for their turn.</summary>
     internal async Task<RegisterReply> SendAheadAsync(RegisterOp op, CancellationToken cancellationToken) =>
         Checked(await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false), op, null);
 
-    private Task<RegisterReply[]> SendAllAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken) =>
-        _client.Value.ExecuteAsync(ops, cancellationToken, isNewWork: true);
+    private Task<RegisterReply[]> SendAllAsync(List<RegisterOp> ops, CancellationToken cancellationToken) =>
+        ops.Count > 0 && JoinedRegisters.TryJoin(this, ops[0], cancellationToken) is { } first
+            ? Task.WhenAll(ops.Skip(1).Select(op => SendAsync(op, null, cancellationToken)).Prepend(first))
+            : _client.Value.ExecuteAsync(ops, cancellationToken, isNewWork: true);
 
     /// <summary>Runs an operation and returns the reply without checking it for failure.</summary>
     internal Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken) =>

@@ -52,14 +52,20 @@ public sealed class ManualLease
     /// <exception cref="QuorumUnreachableException">Too few replicas replied in time.</exception>
     /// <exception cref="OutcomeUnknownException">The change may have taken effect, may still do so, or may never do so.</exception>
     /// <exception cref="ArgumentException">The name is invalid, or the value is too large.</exception>
-    public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
+    public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ManualLease));
         await PutAsync(name, value, _ => true, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Writes a value that expires with the lease, if the register is absent or this lease already holds it.</summary>
     /// <returns>False if the register holds another value, in which case nothing is written.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
-    public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
-        PutAsync(name, value, found => found is null || Owns(found), cancellationToken);
+    public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ManualLease));
+        return PutAsync(name, value, found => found is null || Owns(found), cancellationToken);
+    }
 
     /// <summary>
     /// Renews a register for another <see cref="Duration"/>. The register gets a new version, which watches do not report.
@@ -72,12 +78,18 @@ public sealed class ManualLease
     /// <summary>Deletes a register if this lease still holds it.</summary>
     /// <returns>False if the register is absent or holds another value, which is left unchanged.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
-    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        ChangeAsync(name, Owns, _ => null, cancellationToken);
+    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ManualLease));
+        return ChangeAsync(name, Owns, _ => null, cancellationToken);
+    }
 
     /// <summary>Changes the value of a register if this lease still has it.</summary>
     internal Task<bool> ReplaceAsync<T>(string name, T value, CancellationToken cancellationToken) =>
         PutAsync(name, value, Owns, cancellationToken);
+
+    /// <summary>Deletes a register when the lease ends. Like the release of a lock, that is independent of any transaction.</summary>
+    internal Task ReleaseAsync(string name) => ChangeAsync(name, Owns, _ => null, CancellationToken.None);
 
     private bool Owns(byte[]? found) => LeaseMark.Of(found) == Id;
 

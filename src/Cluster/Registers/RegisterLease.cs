@@ -50,18 +50,26 @@ public sealed class RegisterLease : IAsyncDisposable
 
     /// <inheritdoc cref="ManualLease.WriteAsync"/>
     /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
-    public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
+    public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(RegisterLease));
         await PutAsync(name, value, overwrites: true, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <inheritdoc cref="ManualLease.TryWriteAsync"/>
     /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
-    public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
-        PutAsync(name, value, overwrites: false, cancellationToken);
+    public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(RegisterLease));
+        return PutAsync(name, value, overwrites: false, cancellationToken);
+    }
 
     /// <summary>Stops renewing a register, and deletes it if this lease still holds it. The lease keeps its other registers.</summary>
     /// <inheritdoc cref="ManualLease.DeleteAsync"/>
     public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(RegisterLease));
+
         // A new entry is not renewed. It stays if the deletion fails, so that disposal tries again.
         var entry = new Entry();
         lock (_gate)
@@ -190,7 +198,7 @@ public sealed class RegisterLease : IAsyncDisposable
         {
             try
             {
-                await _lease.DeleteAsync(name).ConfigureAwait(false);
+                await _lease.ReleaseAsync(name).ConfigureAwait(false);
                 return;
             }
             catch (ClusterException)

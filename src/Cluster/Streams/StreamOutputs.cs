@@ -39,8 +39,11 @@ public sealed class StreamOutputs
     /// (see <see cref="PlanUpgradeAsync"/>), an operator or sink cannot handle updates from running groups, or the stream would read its
     /// own output.
     /// </exception>
-    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) =>
-        Owner.StartAsync(name, _outputs, cancellationToken);
+    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(StreamOutputs));
+        return Owner.StartAsync(name, _outputs, cancellationToken);
+    }
 
     /// <summary>
     /// Reports what this pipeline would keep if it took over an existing stream. Changes nothing, and does not require the silos to have

@@ -37,7 +37,11 @@ public sealed class StreamUpgrade
     /// <exception cref="ArgumentException">
     /// The stream has changed since the plan was made and more would be dropped, or the silos cannot run this build.
     /// </exception>
-    public Task<StreamJob> ApplyAsync(CancellationToken cancellationToken = default) => _apply(cancellationToken);
+    public Task<StreamJob> ApplyAsync(CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(StreamUpgrade));
+        return _apply(cancellationToken);
+    }
 
     /// <summary>Returns one line for each part and each difference.</summary>
     public override string ToString() => string.Join(

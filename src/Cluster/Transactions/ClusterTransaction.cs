@@ -28,6 +28,18 @@ public sealed class ClusterTransaction
     public bool IsReadOnly => _scope.Context.IsReadOnly;
 
     /// <summary>
+    /// Makes the calls in a <c>using</c> block independent of the surrounding transaction, if there is one. They take effect at once. An
+    /// abort does not undo them, and a retry repeats them. They do not see the transaction's writes, and must not wait for its locks.
+    /// <code>
+    /// using (ClusterTransaction.Suppress())
+    ///     await cluster.Registers.Counter("attempts").AddAsync(1);
+    /// </code>
+    /// </summary>
+    /// <remarks>The block also hides a transaction of Orleans' API. The methods of a <see cref="ClusterTransaction"/> still join.</remarks>
+    /// <returns>The scope. Dispose it in the method that created it.</returns>
+    public static IDisposable Suppress() => new SuppressedScope();
+
+    /// <summary>
     /// Enlists a participant that is not a grain. The participant is asked to prepare after the transaction's code returns, and then
     /// receives the decision. The decision is stored in a separate register, which costs one more round.
     /// </summary>

@@ -2,7 +2,6 @@ using System.Runtime.ExceptionServices;
 using System.Text;
 using Cluster.Transactions.Declared;
 using Cluster.Transactions.Protocol;
-using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
 using Orleans.Serialization;
 
@@ -47,14 +46,9 @@ public sealed partial class ClusterTransactions
     public async Task<TResult> RunDeclaredAsync<TResult>(
         IDeclaredTransaction<TResult> transaction, TransactionOptions? options = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterTransactions));
         ArgumentNullException.ThrowIfNull(transaction);
         var chosen = (options ?? TransactionOptions.Default).Checked();
-        if (TransactionScope.FindActive() is not null)
-        {
-            throw new InvalidOperationException(
-                "A declared transaction is a transaction of its own and can't be part of another: "
-                + "run it outside of RunAsync and ReadAsync.");
-        }
         var states = transaction.States.Count();
         if (states is 0 or > MaxDeclaredStates)
         {

@@ -18,6 +18,7 @@ public sealed class SliceTests
     [
         ("Transactions", "Locks"), ("Locks", "Transactions"), // They share one wait-for graph (decision 19).
         ("Transactions", "Registers"), ("Locks", "Registers"), ("Sagas", "Registers"),
+        ("Registers", "Transactions"), // A register's own methods join the caller's transaction (decision 124).
         ("Transactions", "Sagas"), ("Sagas", "Transactions"), // They share outbox handlers, and a transaction can start a saga.
         ("Streams", "Data"), // Streams reuse the operators of file pipelines.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Stream sources and sinks.

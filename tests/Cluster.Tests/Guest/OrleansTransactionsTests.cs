@@ -1,72 +1,62 @@
 using Cluster.Testing;
-using Cluster.Tests.Security;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Transactions.Abstractions;
+using ClusterTransaction = Cluster.Transactions.ClusterTransaction;
 
 namespace Cluster.Tests.Guest;
 
 /// <summary>Grains with state of the package Microsoft.Orleans.Transactions, inside and around our transactions.</summary>
 public sealed class OrleansTransactionsTests : IAsyncLifetime
 {
-    private readonly CollectedLog _log = new();
     private LocalCluster _cluster = null!;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private List<string> Warnings => [.. _log.Lines.Where(line => line.Contains("of Orleans.Transactions", StringComparison.Ordinal))];
-
     public async ValueTask InitializeAsync() => _cluster = await LocalCluster.StartAsync(options =>
     {
-        options.ConfigureSilo = silo => silo.UseTransactions().ConfigureLogging(logging => logging.AddProvider(_log));
-        options.ConfigureClient = client => client.UseTransactions().Services.AddLogging(logging => logging.AddProvider(_log));
+        options.ConfigureSilo = silo => silo.UseTransactions();
+        options.ConfigureClient = client => client.UseTransactions();
     });
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [LongFact]
-    public async Task TheirsInsideOurs_IsWarnedOfOnce_AndWorksAsItDoesOutside()
+    public async Task TheirsInsideOurs_FailsAtOnce_UnlessOursIsSuppressed()
     {
-        var (from, to) = (Stock("from"), Stock("to"));
+        var (from, to, attempts) = (Stock("from"), Stock("to"), 0);
+        Func<Task>[] calls = [() => from.AddAsync(1), () => from.MoveAsync(to, 3), from.JoinAsync];
         await from.AddAsync(10);
-        await _cluster.Client.Transactions.RunAsync(_ => from.SuppressAsync(), cancellationToken: Token);
-        Assert.Empty(Warnings);
 
-        for (var i = 0; i < 2; i++)
-            await _cluster.Client.Transactions.RunAsync(_ => from.MoveAsync(to, 3), cancellationToken: Token);
-
-        Assert.Single(Warnings, line => line.Contains("IStock.MoveAsync", StringComparison.Ordinal));
-        Assert.Equal((4, 6), (await from.ReadAsync(), await to.ReadAsync()));
-        await Assert.ThrowsAnyAsync<Orleans.Transactions.OrleansTransactionAbortedException>(
-            () => _cluster.Client.Transactions.RunAsync(_ => from.MoveAsync(to, 5), cancellationToken: Token));
-        Assert.Equal((4, 6), (await from.ReadAsync(), await to.ReadAsync()));
-    }
-
-    [LongFact]
-    public async Task OursInsideTheirs_IsWarnedOf()
-    {
-        await Stock("own").AddInOurTransactionAsync(1);
-
-        Assert.Contains("began inside", Assert.Single(Warnings), StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task MethodThatMustJoinTheirs_InsideOurs_FailsAtOnce_AndNamesTheAttribute()
-    {
-        var attempts = 0;
-
-        var refusal = await Assert.ThrowsAsync<NotSupportedException>(() => _cluster.Client.Transactions.RunAsync(
-            tx =>
+        await _cluster.Client.Transactions.RunAsync(
+            async _ =>
             {
-                attempts = tx.Attempt;
-                return Stock("joining").JoinAsync();
+                attempts++;
+                await from.SuppressAsync();
+                foreach (var call in calls)
+                    AssertNamesTheRemedy(await Assert.ThrowsAsync<InvalidOperationException>(call));
+                using (ClusterTransaction.Suppress())
+                    await from.MoveAsync(to, 3);
             },
-            cancellationToken: Token));
+            cancellationToken: Token);
 
-        Assert.Equal(1, attempts);
-        Assert.Contains("IStock.JoinAsync has [Transaction(TransactionOption.Join)]", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal((1, 7, 3), (attempts, await from.ReadAsync(), await to.ReadAsync()));
     }
+
+    [LongFact]
+    public async Task OursInsideTheirs_Fails_UnlessTheirsIsSuppressed()
+    {
+        var (stock, register) = (Stock("own"), _cluster.Client.Registers.Get<int>("own"));
+
+        foreach (var call in (Func<Task>[])[() => stock.AddInOurTransactionAsync(1), () => stock.WriteRegisterAsync(1, false)])
+            AssertNamesTheRemedy((await Assert.ThrowsAnyAsync<Orleans.Transactions.OrleansTransactionException>(call)).InnerException!);
+        Assert.False((await register.ReadAsync(cancellationToken: Token)).Exists);
+        await stock.WriteRegisterAsync(2, isIndependent: true);
+
+        Assert.Equal((2, 2), ((await register.ReadAsync(cancellationToken: Token)).Value, await stock.ReadAsync()));
+    }
+
+    private static void AssertNamesTheRemedy(Exception refusal) =>
+        Assert.Contains("UseClusterTransactions()", refusal.Message, StringComparison.Ordinal);
 
     private IStock Stock(string name) => _cluster.Client.Grains.GetGrain<IStock>(name);
 }
@@ -81,6 +71,9 @@ public interface IStock : IGrainWithStringKey
 
     [Transaction(TransactionOption.Create)]
     Task AddInOurTransactionAsync(int count);
+
+    [Transaction(TransactionOption.Create)]
+    Task WriteRegisterAsync(int count, bool isIndependent);
 
     [Transaction(TransactionOption.CreateOrJoin)]
     Task<int> ReadAsync();
@@ -114,6 +107,13 @@ public sealed class StockGrain([TransactionalState("level", "Default")] ITransac
     }
 
     public Task AddInOurTransactionAsync(int count) => cluster.Transactions.RunAsync(_ => AddAsync(count));
+
+    public async Task WriteRegisterAsync(int count, bool isIndependent)
+    {
+        using (isIndependent ? ClusterTransaction.Suppress() : null)
+            await cluster.Registers.Get<int>(this.GetPrimaryKeyString()).WriteAsync(count);
+        await AddAsync(count);
+    }
 
     public Task<int> ReadAsync() => level.PerformRead(now => now.Count);
 

@@ -3,6 +3,7 @@ using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Tests.Hosting;
+using Cluster.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -79,6 +80,7 @@ public sealed class RegisterSpaceTests : IAsyncDisposable
 
         async Task ComeAndGoAsync()
         {
+            using var outside = ClusterTransaction.Suppress();
             await passing.WriteAsync(7, cancellationToken: Token);
             await passing.DeleteAsync(cancellationToken: Token);
             var values = names.Skip(5).Select(name => KeyValuePair.Create(name, Large)).ToList();

@@ -69,7 +69,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
             () => Transactions.RunAsync(
                 _ => cluster.Client.Grains.GetGrain<ITransferGrain>(1).TransferDeclaredAsync("in/a", "in/b", 1), Patient, Token));
 
-        Assert.Contains("can't be part of another", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("RunDeclaredAsync can't take part", refused.Message, StringComparison.Ordinal);
         await HoldAsync([6, 4], "in/a", "in/b");
     }
 

@@ -63,7 +63,10 @@ public sealed class OutboxTests(SagaCluster cluster)
                 tx.Write(register, (await tx.ReadAsync(register)).Value + 1);
                 tx.Send(new Letter { Script = "again" }, $"k/attempt {++attempts}");
                 if (attempts == 1)
+                {
+                    using var outside = ClusterTransaction.Suppress();
                     await register.WriteAsync(7, cancellationToken: Token);
+                }
             },
             Patient,
             Token);

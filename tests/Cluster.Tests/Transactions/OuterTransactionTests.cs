@@ -120,7 +120,10 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
             {
                 var value = (await tx.ReadAsync(read, Token)).Value;
                 if (++attempts == 1)
+                {
+                    using var outside = ClusterTransaction.Suppress();
                     await read.WriteAsync(2, cancellationToken: Token);
+                }
                 tx.Write(written, value);
             },
             Patient,
@@ -141,6 +144,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
                 var value = (await tx.ReadAsync(register, Token)).Value;
                 if (++attempts > 1)
                     return value;
+                using var outside = ClusterTransaction.Suppress();
                 await register.WriteAsync(2, cancellationToken: Token);
                 throw new InvalidOperationException("This rests on what is no more.");
             },

@@ -59,7 +59,11 @@ public sealed class DataJob
     /// Cancels the job and waits until the cancellation is durable. Has no effect if the job has finished or is already committing its
     /// result.
     /// </summary>
-    public Task CancelAsync(CancellationToken cancellationToken = default) => Grain.CancelAsync(cancellationToken);
+    public Task CancelAsync(CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(DataJob));
+        return Grain.CancelAsync(cancellationToken);
+    }
 
     internal async Task<JobResult> WaitAsync(IProgress<JobStatus>? progress, CancellationToken cancellationToken)
     {

@@ -169,8 +169,11 @@ public sealed class Dataset<T>
     /// <param name="path">A path in a store, or an absolute path in an existing folder that all silos can write to.</param>
     /// <param name="cancellationToken">Cancels the wait and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default) =>
-        WriteAsync(path, ItemFormats.Csv, cancellationToken);
+    public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(Dataset<>));
+        return WriteAsync(path, ItemFormats.Csv, cancellationToken);
+    }
 
     /// <summary>Runs the pipeline and writes its items to a CSV file, optionally making it safe to open in a spreadsheet.</summary>
     /// <param name="path">A path in a store, or an absolute path in an existing folder that all silos can write to.</param>
@@ -181,8 +184,11 @@ public sealed class Dataset<T>
     /// </param>
     /// <param name="cancellationToken">Cancels the wait and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteCsvAsync(string path, bool escapeFormulas, CancellationToken cancellationToken = default) =>
-        WriteAsync(path, escapeFormulas ? ItemFormats.EscapedCsv : ItemFormats.Csv, cancellationToken);
+    public Task<JobResult> WriteCsvAsync(string path, bool escapeFormulas, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(Dataset<>));
+        return WriteAsync(path, escapeFormulas ? ItemFormats.EscapedCsv : ItemFormats.Csv, cancellationToken);
+    }
 
     /// <summary>
     /// Runs the pipeline and writes its items to a JSON Lines file, one JSON value per line. See
@@ -190,8 +196,11 @@ public sealed class Dataset<T>
     /// </summary>
     /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default) =>
-        WriteAsync(path, ItemFormats.Json, cancellationToken);
+    public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(Dataset<>));
+        return WriteAsync(path, ItemFormats.Json, cancellationToken);
+    }
 
     /// <summary>
     /// Runs the pipeline and writes its items to a Parquet file, with one column per property. Decimals get 6 to 18 decimal places, as
@@ -199,8 +208,11 @@ public sealed class Dataset<T>
     /// </summary>
     /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default) =>
-        WriteAsync(path, ItemFormats.Parquet, cancellationToken);
+    public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(Dataset<>));
+        return WriteAsync(path, ItemFormats.Parquet, cancellationToken);
+    }
 
     /// <summary>
     /// Runs the pipeline and writes its items to a Delta Lake table, with one column per property. All silos write data files, and one
@@ -217,6 +229,7 @@ public sealed class Dataset<T>
         string name, TableWriteMode mode = TableWriteMode.Create, IReadOnlyList<string>? partitionBy = null,
         CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(Dataset<>));
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (!Enum.IsDefined(mode))
             throw new ArgumentOutOfRangeException(nameof(mode), mode, "The mode must be Create, Append or Replace.");

@@ -45,6 +45,7 @@ public sealed class FencedFile
     /// <exception cref="StaleTokenException">A newer token was already accepted.</exception>
     public async Task WriteAsync(ReadOnlyMemory<byte> content, long token, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(FencedFile));
         using var fence = await EnterAsync(token, cancellationToken).ConfigureAwait(false);
         var temporary = $"{Path}.{Guid.NewGuid():N}.tmp";
         try

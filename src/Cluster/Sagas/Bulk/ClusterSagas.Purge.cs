@@ -16,6 +16,7 @@ public sealed partial class ClusterSagas
     /// <exception cref="ArgumentException">The filter is empty. Nothing was changed.</exception>
     public async Task<int> PurgeAsync(SagaFilter filter, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSagas));
         CheckSelects(filter);
         var (inspector, purged) = (_grains.GetGrain<IRegisterInspector>(0), 0);
         for (var shard = 0; shard < RegisterShards.Durable; shard++)

@@ -40,6 +40,7 @@ public static class StepRegisters
     public static async Task<LedgerVerdict> ApplyAsync<T>(
         this SagaStep step, Register<Guarded<T>> register, Func<T?, T> change, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(SagaStep));
         ArgumentNullException.ThrowIfNull(step);
         ArgumentNullException.ThrowIfNull(register);
         ArgumentNullException.ThrowIfNull(change);

@@ -16,15 +16,6 @@ internal static partial class TransactionCallLog
     [LoggerMessage(4, LogLevel.Error, "A batch of {Count} messages for participants of transactions failed.")]
     public static partial void WorkFailed(this ILogger logger, Exception exception, int count);
 
-    [LoggerMessage(5, LogLevel.Warning, "{Interface}.{Method} uses Orleans.Transactions and was called inside a transaction of Cluster. "
-        + "State of Orleans.Transactions commits on its own: an abort does not undo it, and a retry changes it again. "
-        + "Call UseClusterTransactions() and let the method join, or make the call outside the transaction.")]
-    public static partial void OrleansTransactionInside(this ILogger logger, string @interface, string method);
-
-    [LoggerMessage(6, LogLevel.Warning, "A transaction of Cluster began inside a transaction of Orleans.Transactions. "
-        + "Each commits on its own, so one may take effect without the other. Call UseClusterTransactions() to have one engine.")]
-    public static partial void OrleansTransactionOutside(this ILogger logger);
-
     [LoggerMessage(7, LogLevel.Debug, "A grain call that came over a link could not be read. Its client sends it through a gateway.")]
     public static partial void DirectCallRefused(this ILogger logger, Exception exception);
 }

@@ -13,6 +13,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     private readonly Lock _gate = new();
     private readonly RegisterWork _work = new();
     private readonly Dictionary<string, RegisterReply> _read = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, RegisterVersion> _versions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _used = new(StringComparer.Ordinal);
     private readonly List<LockRequirement> _required = [];
     private TransactionOutbox? _outbox;
@@ -64,25 +65,23 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     /// </summary>
     public async ValueTask<RegisterValue<T>> ReadAsync<T>(string register, CancellationToken cancellationToken)
     {
-        lock (_gate)
-        {
-            _used.Add(register);
-            if (_work.TryGetWritten(register, out var written))
-            {
-                return registers.Value<T>(
-                    new RegisterReply(RegisterReplyKind.Done, _read.GetValueOrDefault(register)?.Version ?? default, written), null);
-            }
-            if (_read.TryGetValue(register, out var known))
-                return registers.Value<T>(known, null);
-        }
+        await FetchAsync(register, cancellationToken).ConfigureAwait(false);
+        return registers.Value<T>(Current(register), null);
+    }
 
-        var reply = await registers.SendAheadAsync(registers.ReadOp(register, RegisterDurability.Durable, null), cancellationToken)
-            .ConfigureAwait(false);
+    /// <summary>Runs a read, a write or a compare-and-set on the transaction's view of a register.</summary>
+    public async Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (op.Kind != RegisterOpKind.Write)
+            await FetchAsync(op.Name, cancellationToken).ConfigureAwait(false);
         lock (_gate)
         {
-            _work.RecordRead(register, reply.Version);
-            _read.TryAdd(register, reply);
-            return registers.Value<T>(_read[register], null);
+            if (op.Kind == RegisterOpKind.CompareAndSet && Current(op.Name) is var found && !IsExpected(found, op.Expected))
+                return found with { Kind = RegisterReplyKind.Mismatch };
+            if (!op.IsRead)
+                Write(op.Name, op.Value, op.TimeToLive);
+            return Current(op.Name);
         }
     }
 
@@ -103,6 +102,9 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         lock (_gate)
         {
             _work.Write(register, value, timeToLive);
+
+            // The commit assigns the real version. This one matches only this write, and is older than every stored version.
+            _versions[register] = new RegisterVersion(0, -Random.Shared.NextInt64(1, long.MaxValue), 0);
             _used.Add(register);
         }
     }
@@ -159,6 +161,38 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         SettleAsync(isCommitted: false, cancellationToken);
 
     public bool IsConflict(Exception failure) => false;
+
+    private static bool IsExpected(RegisterReply found, RegisterVersion expected) =>
+        expected == RegisterVersion.None ? found.Value is null : found.Version == expected;
+
+    /// <summary>Reads a register from its replicas, unless the transaction has already read or written it.</summary>
+    private async Task FetchAsync(string register, CancellationToken cancellationToken)
+    {
+        lock (_gate)
+        {
+            _used.Add(register);
+            if (_work.TryGetWritten(register, out _) || _read.ContainsKey(register))
+                return;
+        }
+
+        var reply = await registers.SendAheadAsync(registers.ReadOp(register, RegisterDurability.Durable, null), cancellationToken)
+            .ConfigureAwait(false);
+        lock (_gate)
+        {
+            _work.RecordRead(register, reply.Version);
+            _read.TryAdd(register, reply);
+        }
+    }
+
+    private RegisterReply Current(string register)
+    {
+        lock (_gate)
+        {
+            return _work.TryGetWritten(register, out var written)
+                ? new RegisterReply(RegisterReplyKind.Done, _versions[register], written)
+                : _read[register];
+        }
+    }
 
     private async Task<bool> AskForVoteAsync(CancellationToken cancellationToken)
     {

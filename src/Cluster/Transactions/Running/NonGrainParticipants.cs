@@ -1,4 +1,6 @@
+using Cluster.Registers;
 using Cluster.Registers.Calling;
+using Cluster.Registers.Protocol;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Registers;
@@ -8,7 +10,7 @@ namespace Cluster.Transactions.Running;
 
 /// <summary>The non-grain participants of one attempt. Thread-safe.</summary>
 internal sealed class NonGrainParticipants(
-    string transaction, Func<RegisterParticipant> registers, ClusterIdentity identity, TimeProvider time, ILogger logger)
+    string transaction, ClusterRegisters client, RegisterPromise promise, ClusterIdentity identity, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
@@ -23,6 +25,9 @@ internal sealed class NonGrainParticipants(
     private int _numbers;
 
     public TimeProvider Time => time;
+
+    /// <summary>The registers of the client that runs the transaction.</summary>
+    public ClusterRegisters Client => client;
 
     public bool IsEmpty
     {
@@ -67,7 +72,7 @@ internal sealed class NonGrainParticipants(
             lock (_gate)
             {
                 if (_registers is null)
-                    AddUnderGate(_registers = registers());
+                    AddUnderGate(_registers = new RegisterParticipant(client, promise, time));
                 return _registers;
             }
         }
@@ -156,6 +161,8 @@ internal sealed class NonGrainParticipants(
     private async Task<(TransactionVote Vote, Exception? Failure)> PrepareAsync(
         ITransactionParticipant participant, CancellationToken cancellationToken)
     {
+        // Orleans' API commits in the context of the transaction's code, but a participant's own calls are no part of that code.
+        using var outside = new SuppressedScope();
         try
         {
             var vote = await participant.PrepareAsync(transaction, cancellationToken).ConfigureAwait(true);
@@ -177,6 +184,7 @@ internal sealed class NonGrainParticipants(
 
     private async Task EndAsync(ITransactionParticipant participant, bool isCommitted)
     {
+        using var outside = new SuppressedScope();
         for (var pause = MinDelay; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try

@@ -1,6 +1,5 @@
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
-using Cluster.Transactions.Registers;
 using Cluster.Transactions.Watching;
 
 namespace Cluster.Transactions.Running;
@@ -26,8 +25,7 @@ internal sealed class TransactionAttempt
         _record = new AttemptRecord(runner.Watch, context.Id);
         _coordinator = new TransactionCoordinator(context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = timeout }, now);
         NonGrain = new NonGrainParticipants(
-            context.Id.Name, () => new RegisterParticipant(runner.Registers, context.Id.ToPromise(), runner.Time), runner.Identity,
-            runner.Time, runner.Logger);
+            context.Id.Name, runner.Registers, context.Id.ToPromise(), runner.Identity, runner.Time, runner.Logger);
         Scope = new TransactionScope(context, isRoot: true, late => runner.Abandon(context.Id, late))
         {
             Attempt = this,

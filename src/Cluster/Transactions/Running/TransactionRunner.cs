@@ -29,7 +29,6 @@ internal sealed class TransactionRunner : IDisposable
     private readonly Guid _lockSession;
     private long _numbers;
     private int _isTicking;
-    private int _hasWarnedOfOrleans;
 
     public TransactionRunner(
         IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession,
@@ -90,8 +89,6 @@ internal sealed class TransactionRunner : IDisposable
 
     public TransactionAttempt Begin(TransactionContext context)
     {
-        if (OrleansTransactions.IsActive && Interlocked.Exchange(ref _hasWarnedOfOrleans, 1) == 0)
-            Logger.OrleansTransactionOutside();
         var attempt = new TransactionAttempt(this, context, Now, context.Left);
         Add(attempt);
         return attempt;

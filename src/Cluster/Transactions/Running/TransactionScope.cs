@@ -62,6 +62,14 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     public static TransactionScope? FindActive()
     {
         Enumerations.ThrowIfInside();
+        if (Current is null && OrleansTransactions.IsActive)
+        {
+            throw new InvalidOperationException(
+                "Cluster can't take part in a transaction of Orleans' own engine, so this call would survive its abort. Replace "
+                + "UseTransactions() by UseClusterTransactions(), or make the call after the transaction. To run it independently of the "
+                + "transaction, put it in 'using (ClusterTransaction.Suppress())'.");
+        }
+
         if (Current is not { IsActive: true } scope)
             return null;
 

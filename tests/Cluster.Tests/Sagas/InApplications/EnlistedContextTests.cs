@@ -62,6 +62,27 @@ public sealed class EnlistedContextTests(ShopApplication shop) : IClassFixture<S
     }
 
     [LongFact]
+    public async Task TwoWithdrawals_ThatEachCheckTheTotal_AreSerializedByDefault()
+    {
+        await ExecuteAsync($"""INSERT INTO "Items" VALUES ('{_id}m', 0)""");
+        TaskCompletionSource[] haveRead = [new(), new()];
+
+        await Task.WhenAll(haveRead.Select((hasRead, index) => RunAsync(async tx =>
+        {
+            await using var db = Context(Login);
+            await tx.EnlistAsync(db, cancellationToken: Token);
+            var items = await db.Items.Where(item => item.Id.StartsWith(_id)).OrderBy(item => item.Id).ToListAsync(Token);
+            hasRead.TrySetResult();
+            await Task.WhenAll(haveRead.Select(other => other.Task));
+            if (items.Sum(item => item.Count) >= 60)
+                items[index].Count -= 60;
+            await db.SaveChangesAsync(Token);
+        })));
+
+        Assert.Contains(string.Join(' ', await shop.RowsAsync(_id)), (string[])["m=-60 n=100", "m=0 n=40"]);
+    }
+
+    [LongFact]
     public async Task DuplicateKey_ThatTheCodeCatches_CommitsTheRest()
     {
         await using var db = Context(Login);

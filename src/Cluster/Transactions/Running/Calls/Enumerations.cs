@@ -28,8 +28,9 @@ internal static class Enumerations
         if (Transaction is { } name)
         {
             throw new InvalidOperationException(
-                $"A grain method that returns IAsyncEnumerable can't take part in its caller's transaction {name}, so its transactional "
-                + "work would survive an abort. Return a Task of a list instead, or enumerate it outside the transaction.");
+                $"A grain method that returns IAsyncEnumerable can't take part in its caller's transaction {name}, so its changes would "
+                + "survive an abort. Return a Task of a list instead, or enumerate it outside the transaction. To run its work "
+                + "independently of the transaction, put that in 'using (ClusterTransaction.Suppress())'.");
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
@@ -5,17 +6,29 @@ namespace Cluster.Transactions.Running;
 /// <summary>Detects Microsoft.Orleans.Transactions by reflection, because Cluster does not depend on it.</summary>
 internal static class OrleansTransactions
 {
-    private static readonly Func<object?>? CurrentInfo = Type.GetType("Orleans.Transactions.TransactionContext, Orleans.Transactions")
-        ?.GetMethod("GetTransactionInfo")?.CreateDelegate<Func<object?>>();
+    private static readonly Type? Context = Type.GetType("Orleans.Transactions.TransactionContext, Orleans.Transactions");
+    private static readonly Func<object?>? CurrentInfo = Context?.GetMethod("GetTransactionInfo")?.CreateDelegate<Func<object?>>();
+
+    /// <summary>Orleans' record of the transaction that the caller runs in, or null.</summary>
+    public static object? Current
+    {
+        get => CurrentInfo?.Invoke();
+        set
+        {
+            if (value != Current)
+                Context!.GetMethod("SetTransactionInfo", BindingFlags.NonPublic | BindingFlags.Static)!.Invoke(null, [value]);
+        }
+    }
 
     /// <summary>Whether the caller runs in an Orleans transaction.</summary>
-    public static bool IsActive => CurrentInfo?.Invoke() is not null;
+    public static bool IsActive => Current is not null;
 
     /// <summary>Whether the called method may run in an Orleans transaction.</summary>
     public static bool Includes(IInvokable request) =>
         request is IOutgoingGrainCallFilter && OptionOf(request) is not (null or "Suppress" or "NotAllowed");
 
-    public static bool MustJoin(IInvokable request) => OptionOf(request) == "Join" && !IsActive;
+    /// <summary>Whether the called method runs only in an Orleans transaction, which it creates or joins.</summary>
+    public static bool NeedsTransaction(IInvokable request) => Includes(request) && OptionOf(request) != "Supported";
 
     public static bool IsOwn(Exception failure) => failure.GetType().Namespace == "Orleans.Transactions";
 

@@ -1,17 +1,14 @@
-using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Cluster.Transactions.Calling;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 using Orleans.Serialization;
 
 namespace Cluster.Transactions.Running;
 
 /// <summary>Attaches the current transaction to outgoing calls, and collects the enlistments from their responses.</summary>
-internal sealed class TransactionOutgoingFilter(IServiceProvider services, ILogger<TransactionRunner> logger) : IOutgoingGrainCallFilter
+internal sealed class TransactionOutgoingFilter(IServiceProvider services) : IOutgoingGrainCallFilter
 {
-    private readonly ConcurrentDictionary<Type, bool> _warnedOf = new();
     private readonly IOrleansBridge? _bridge = services.GetService<IOrleansBridge>();
 
     // Resolved lazily, because it depends on Orleans' runtime, which depends on the filters.
@@ -58,9 +55,16 @@ internal sealed class TransactionOutgoingFilter(IServiceProvider services, ILogg
     private bool Joins(TransactionScope scope, IOutgoingGrainCallContext context)
     {
         var joins = _bridge?.TryJoin(context.Request, scope.Context);
-        var isStranger = joins != true && !scope.Context.NeedsAttribute && OrleansTransactions.Includes(context.Request);
-        if (isStranger && _warnedOf.TryAdd(context.Request.GetType(), true))
-            logger.OrleansTransactionInside(context.InterfaceName, context.MethodName);
+        var isOnOtherEngine = joins is null && !scope.Context.NeedsAttribute;
+        if (isOnOtherEngine && OrleansTransactions.NeedsTransaction(context.Request))
+        {
+            throw AmbientTransaction.Refusal(
+                $"{context.InterfaceName}.{context.MethodName}",
+                scope,
+                "its [Transaction] attribute belongs to Orleans' own engine, which commits by itself",
+                "Call UseClusterTransactions() in this program and in the silos");
+        }
+
         return joins ?? (!scope.Context.NeedsAttribute || NestedRun.IsIn(scope));
     }
 
@@ -96,13 +100,7 @@ internal sealed class TransactionOutgoingFilter(IServiceProvider services, ILogg
             // A filter, a serializer or the grain's activation threw, and would throw again. The call's writes are unknown.
             isLost = false;
             scope.Refuse($"{Describe(context)} failed with {failure.GetType().Name}, so its writes are unknown", failure);
-            if (failure is not NotSupportedException || !OrleansTransactions.MustJoin(context.Request))
-                throw;
-
-            throw new NotSupportedException(
-                $"{failure.Message} {context.InterfaceName}.{context.MethodName} has [Transaction(TransactionOption.Join)]. "
-                    + "Call UseClusterTransactions() in this program and in the silos, so that it can join Cluster's transactions.",
-                failure);
+            throw;
         }
         finally
         {
