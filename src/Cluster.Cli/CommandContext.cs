@@ -20,6 +20,10 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
 
     public bool Verbose { get; } = parseResult.GetValue(GlobalOptions.Verbose);
 
+    /// <summary>The value of <c>--if-match</c>, or null.</summary>
+    public string? IfMatch =>
+        parseResult.CommandResult.Command.Options.OfType<IfMatchOption>().Select(parseResult.GetValue).FirstOrDefault();
+
     /// <summary>The <c>--data</c> folder as an absolute path, or null.</summary>
     /// <exception cref="CommandFailedException">It is a file (exit code 2).</exception>
     public string? Data => parseResult.GetValue(GlobalOptions.Data) is not { Length: > 0 } data ? null

@@ -121,7 +121,9 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         var url = $"api/locks/{Uri.EscapeDataString("api/1 %2F")}";
         var one = await cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel);
         var without = await cluster.Http.PostAsJsonAsync($"{url}/break", new { reason = " " }, Cancel);
-        var broken = await cluster.Http.PostAsJsonAsync($"{url}/break", new { reason = "says a test", by = "me" }, Cancel);
+        var outdated = await PostIfMatchAsync($"{url}/break", "another");
+        var unread = await PostIfMatchAsync("api/sagas/cancel", "another");
+        var broken = await PostIfMatchAsync($"{url}/break", one.GetProperty("eTag").GetString());
         var breaks = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks/breaks", Cancel);
 
         Assert.Equal("api/1 %2F", Assert.Single(listed.EnumerateArray()).GetProperty("name").GetString());
@@ -130,10 +132,20 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         Assert.True(long.Parse(holder.GetProperty("fencingToken").GetString()!, System.Globalization.CultureInfo.InvariantCulture) > 0);
         Assert.Equal(1, Assert.Single(one.GetProperty("waiters").EnumerateArray()).GetProperty("position").GetInt32());
         Assert.Contains("reason is empty", await DetailAsync(without, HttpStatusCode.BadRequest), StringComparison.Ordinal);
+        Assert.Contains("has changed", await DetailAsync(outdated, HttpStatusCode.PreconditionFailed), StringComparison.Ordinal);
+        Assert.Contains("takes no If-Match", await DetailAsync(unread, HttpStatusCode.BadRequest), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, broken.StatusCode);
         var record = Assert.Single(breaks.EnumerateArray(), b => b.GetProperty("name").GetString() == "api/1 %2F");
         Assert.Equal("me", record.GetProperty("by").GetString());
         Assert.Equal(holder.GetProperty("fencingToken").GetString(), record.GetProperty("through").GetString());
+
+        async Task<HttpResponseMessage> PostIfMatchAsync(string path, string? eTag)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, path);
+            request.Content = JsonContent.Create(new { reason = "says a test", by = "me" });
+            request.Headers.IfMatch.ParseAdd($"\"{eTag}\"");
+            return await cluster.Http.SendAsync(request, Cancel);
+        }
     }
 
     [LongFact]

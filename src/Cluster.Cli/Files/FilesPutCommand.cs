@@ -11,7 +11,11 @@ internal sealed class FilesPutCommand : CliCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    public FilesPutCommand() : base("put", "Uploads files and folders to a store. Replaces files of the same name.") => Add(_paths);
+    public FilesPutCommand() : base("put", "Uploads files and folders to a store. Replaces files of the same name.")
+    {
+        Add(_paths);
+        Add(new IfMatchOption());
+    }
 
     public override IReadOnlyList<string> Examples =>
     [
@@ -31,8 +35,11 @@ internal sealed class FilesPutCommand : CliCommand
 
         var folder = target.EndsWith('/') ? target : target + "/";
         var transfers = sources.SelectMany(source => Expand(context.Terminal.FullPath(source), folder)).ToList();
+        if (transfers.Count > 1 && context.IfMatch is not null)
+            throw new CommandFailedException(ExitCode.Usage, "--if-match names the state of one file. Name only that file.");
+
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var files = connection.Client.Files;
+        var files = connection.Client.Files.IfMatch(context.IfMatch);
         if (target != folder)
         {
             var existing = await files.FindAsync(target, cancellationToken);

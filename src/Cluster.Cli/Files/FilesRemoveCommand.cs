@@ -19,6 +19,7 @@ internal sealed class FilesRemoveCommand : CliCommand
     {
         Add(_paths);
         Add(_recursive);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -39,9 +40,12 @@ internal sealed class FilesRemoveCommand : CliCommand
         }
 
         var distinct = found.DistinctBy(file => file.Path).ToList();
+        if (distinct.Count > 1 && context.IfMatch is not null)
+            throw new CommandFailedException(ExitCode.Usage, "--if-match names the state of one file. Name only that file.");
+
         foreach (var file in distinct)
         {
-            await connection.Client.Files.DeleteAsync(file.Path, cancellationToken);
+            await connection.Client.Files.IfMatch(context.IfMatch).DeleteAsync(file.Path, cancellationToken);
             if (!context.Json)
                 context.WriteLine($"Deleted {FilesCommand.Printable(file.Path)}");
         }

@@ -74,12 +74,13 @@ internal sealed class UseVersionCommand : CliCommand
     {
         Add(_name);
         Add(_version);
+        Add(new IfMatchOption());
     }
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
-        PublishCommand.Write(context, await connection.Client.Models.UseVersionAsync(
+        PublishCommand.Write(context, await connection.Client.Models.IfMatch(context.IfMatch).UseVersionAsync(
             context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_version), cancellationToken));
         return ExitCode.Ok;
     }
@@ -90,13 +91,17 @@ internal sealed class DeleteModelCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();
 
-    public DeleteModelCommand() : base("delete", "Deletes a published model with all its versions.") => Add(_name);
+    public DeleteModelCommand() : base("delete", "Deletes a published model with all its versions.")
+    {
+        Add(_name);
+        Add(new IfMatchOption());
+    }
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
         var name = context.Arguments.GetRequiredValue(_name);
-        await connection.Client.Models.DeleteAsync(name, cancellationToken);
+        await connection.Client.Models.IfMatch(context.IfMatch).DeleteAsync(name, cancellationToken);
         if (context.Json)
         {
             context.WriteDocument(

@@ -27,6 +27,7 @@ internal sealed class PublishCommand : CliCommand
         Add(_file);
         Add(_columns);
         Add(_classes);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -40,7 +41,7 @@ internal sealed class PublishCommand : CliCommand
         var options =
             new OnnxOptions { Columns = context.Arguments.GetValue(_columns) ?? [], Classes = context.Arguments.GetValue(_classes) ?? [] };
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var published = await connection.Client.Models.PublishAsync(
+        var published = await connection.Client.Models.IfMatch(context.IfMatch).PublishAsync(
             context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_file), options, cancellationToken);
         context.WriteWarnings(WarningsOf(published));
         Write(context, published);

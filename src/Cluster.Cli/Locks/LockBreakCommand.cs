@@ -30,6 +30,7 @@ internal sealed class LockBreakCommand : CliCommand
         Add(_reason);
         Add(_semaphore);
         Add(_yes);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples => ["cluster lock break orders/42 --reason 'the worker hangs, ticket 17'"];
@@ -40,14 +41,17 @@ internal sealed class LockBreakCommand : CliCommand
         var isSemaphore = context.Arguments.GetValue(_semaphore);
         await using var connection = await context.ConnectAsync(cancellationToken);
         var locks = connection.Client.Locks;
+        var (reason, seen) = (context.Arguments.GetRequiredValue(_reason), context.IfMatch);
         if (!context.Arguments.GetValue(_yes))
         {
-            Confirm(context, await locks.DescribeAsync(name, isSemaphore, cancellationToken) is { Holders.Count: > 0 } held
-                ? held
-                : throw NotHeld(name));
+            if (await locks.DescribeAsync(name, isSemaphore, cancellationToken) is not { Holders.Count: > 0 } held)
+                throw NotHeld(name);
+
+            Confirm(context, held);
+            seen ??= held.ETag;
         }
 
-        var broken = await locks.BreakAsync(name, context.Arguments.GetRequiredValue(_reason), by: null, isSemaphore, cancellationToken)
+        var broken = await locks.IfMatch(seen).BreakAsync(name, reason, by: null, isSemaphore, cancellationToken)
             ?? throw NotHeld(name);
         if (context.Json)
         {

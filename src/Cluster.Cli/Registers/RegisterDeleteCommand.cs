@@ -12,7 +12,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
     private readonly DurabilityOption _durability = new();
     private readonly LevelOption _level = new();
 
-    private readonly Option<RegisterVersion?> _version = new("--if-version")
+    private readonly Option<RegisterVersion?> _version = new("--if-version", "--if-match")
     {
         Description = "Compare-and-delete: delete only if the register has this version, as printed by get. Exit with code 1 otherwise.",
         HelpName = "VERSION",

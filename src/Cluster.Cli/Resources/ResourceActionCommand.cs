@@ -8,17 +8,15 @@ internal sealed class ResourceActionCommand : CliCommand
 {
     private readonly Argument<string> _name = ResourceArgument.Create("RESOURCE", "The resource, such as silo-2 or dashboard.");
     private readonly WaitOptions _wait = new();
-    private readonly Func<ControlClient, string, CancellationToken, Task> _act;
     private readonly Func<ResourceStatus, bool> _isDone;
 
-    private ResourceActionCommand(
-        string name, string description, Func<ControlClient, string, CancellationToken, Task> act, Func<ResourceStatus, bool> isDone)
+    private ResourceActionCommand(string name, string description, Func<ResourceStatus, bool> isDone)
         : base(name, description)
     {
-        _act = act;
         _isDone = isDone;
         Add(_name);
         _wait.AddTo(this);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples => [$"cluster {Name} silo-2"];
@@ -26,19 +24,16 @@ internal sealed class ResourceActionCommand : CliCommand
     public static ResourceActionCommand Start() => new(
         "start",
         "Starts a stopped resource and waits until it is running.",
-        (control, name, token) => control.StartAsync(name, token),
         IsUp);
 
     public static ResourceActionCommand Stop() => new(
         "stop",
         "Stops a resource; a silo drains first.",
-        (control, name, token) => control.StopAsync(name, token),
         resource => resource.State is ResourceState.Exited or ResourceState.FailedToStart);
 
     public static ResourceActionCommand Restart() => new(
         "restart",
         "Stops a resource, starts it again and waits until it is running.",
-        (control, name, token) => control.RestartAsync(name, token),
         IsUp);
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
@@ -50,7 +45,7 @@ internal sealed class ResourceActionCommand : CliCommand
 
     private async Task<int> ActAsync(CommandContext context, ControlClient control, string name, CancellationToken cancellationToken)
     {
-        await _act(control, name, cancellationToken);
+        await control.ActAsync(name, Name, context.IfMatch, cancellationToken);
         var resources = _wait.Waits(context.Arguments)
             ? await ResourceWatch.UntilAsync(
                 control,

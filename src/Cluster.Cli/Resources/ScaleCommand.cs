@@ -22,6 +22,7 @@ internal sealed class ScaleCommand : CliCommand
         Add(_group);
         Add(_count);
         _wait.AddTo(this);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples => ["cluster scale silo 5", "cluster scale silo 2 --no-wait"];
@@ -40,7 +41,7 @@ internal sealed class ScaleCommand : CliCommand
         if (_wait.Waits(context.Arguments) && count > 0)
             await HandOverAsync(context, await control.GetResourcesAsync(cancellationToken), group, count, cancellationToken);
 
-        var resources = await control.ScaleAsync(group, count, cancellationToken);
+        var resources = await control.ScaleAsync(group, count, context.IfMatch, cancellationToken);
         if (_wait.Waits(context.Arguments))
         {
             resources = await ResourceWatch.UntilAsync(
@@ -63,7 +64,8 @@ internal sealed class ScaleCommand : CliCommand
     {
         var members = resources.Where(r => r.Group == group).OrderBy(r => r.Name.Length).ThenBy(r => r.Name, StringComparer.Ordinal);
         var surplus = members.Skip(count).Where(r => r.ProcessId is not null).Select(r => r.Name).ToList();
-        if (surplus.Count == 0)
+        var willBeRefused = context.IfMatch is { } seen && seen != ResourceStatus.ETagOf(members);
+        if (surplus.Count == 0 || willBeRefused)
             return;
 
         await using var connection = await context.ConnectAsync(cancellationToken);

@@ -28,6 +28,7 @@ internal sealed class SagaInterveneCommand : CliCommand
         if (steps.MaximumNumberOfValues > 0)
             Add(_step);
         Add(_reason);
+        Add(new IfMatchOption());
         if (steps.MinimumNumberOfValues > 0)
             return;
 
@@ -73,12 +74,14 @@ internal sealed class SagaInterveneCommand : CliCommand
         var filter = _filter?.Of(context) is { } given && given != new SagaFilter() ? given : null;
         if (filter is null == context.Arguments.GetValue(_id) is null)
             throw new CommandFailedException(ExitCode.Usage, "Give either a saga ID or a filter, such as --kind or --attention.");
+        if (filter is not null && context.IfMatch is not null)
+            throw new CommandFailedException(ExitCode.Usage, "--if-match names the state of one saga. Give its ID instead of a filter.");
         if (filter is not null)
             return await RunAsync(context, filter, cancellationToken);
 
         var step = _step.Arity.MaximumNumberOfValues > 0 ? context.Arguments.GetValue(_step) : null;
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id));
+        var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id)).IfMatch(context.IfMatch);
         await _do(saga, context.Arguments.GetRequiredValue(_reason), step, cancellationToken);
         SagaShowCommand.Write(context, await saga.GetStatusAsync(cancellationToken));
         return ExitCode.Ok;

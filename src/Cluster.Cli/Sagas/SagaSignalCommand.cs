@@ -17,6 +17,7 @@ internal sealed class SagaSignalCommand : CliCommand
         Add(_id);
         Add(_name);
         Add(_payload);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -27,7 +28,7 @@ internal sealed class SagaSignalCommand : CliCommand
         var given = context.Arguments.GetValue(_payload) ?? "null";
         var payload = await TextOrFile.ReadAsync(_payload.Name, given, context.Terminal, cancellationToken);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id));
+        var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id)).IfMatch(context.IfMatch);
         await saga.SignalFromJsonAsync(context.Arguments.GetRequiredValue(_name), payload, cancellationToken: cancellationToken);
         SagaShowCommand.Write(context, await saga.GetStatusAsync(cancellationToken));
         return ExitCode.Ok;

@@ -20,6 +20,7 @@ internal sealed class ScheduleChangeCommand : CliCommand
     {
         (_done, _change) = (done, change);
         Add(_name);
+        Add(new IfMatchOption());
     }
 
     public override IReadOnlyList<string> Examples => [$"cluster schedule {Name} nightly"];
@@ -28,7 +29,7 @@ internal sealed class ScheduleChangeCommand : CliCommand
     {
         var name = context.Arguments.GetRequiredValue(_name);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var changing = _change(connection.Client.Schedules, name, cancellationToken);
+        var changing = _change(connection.Client.Schedules.IfMatch(context.IfMatch), name, cancellationToken);
         await changing;
         var run = changing is Task<ScheduleRun> triggered ? (await triggered).Id : null;
         if (context.Json)

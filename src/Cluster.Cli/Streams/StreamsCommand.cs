@@ -59,15 +59,21 @@ internal abstract class StreamCommand : CliCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The stream's name." };
 
-    protected StreamCommand(string name, string description)
-        : base(name, description) => Add(_name);
+    protected StreamCommand(string name, string description, bool isReadOnly = false)
+        : base(name, description)
+    {
+        Add(_name);
+        if (!isReadOnly)
+            Add(new IfMatchOption());
+    }
 
     public sealed override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
         try
         {
-            await RunAsync(context, connection.Client.Streams.Get(context.Arguments.GetRequiredValue(_name)), cancellationToken);
+            var stream = connection.Client.Streams.Get(context.Arguments.GetRequiredValue(_name));
+            await RunAsync(context, stream.IfMatch(context.IfMatch), cancellationToken);
         }
         catch (InvalidOperationException e)
         {
@@ -82,7 +88,8 @@ internal abstract class StreamCommand : CliCommand
 }
 
 /// <summary><c>cluster streams show NAME</c>.</summary>
-internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a stream's progress and any problem that blocks it.")
+internal sealed class StreamShowCommand()
+    : StreamCommand("show", "Shows a stream's progress and any problem that blocks it.", isReadOnly: true)
 {
     public override IReadOnlyList<string> Examples =>
         ["cluster streams show page-clicks", "cluster streams show page-clicks --json | jq .events"];

@@ -53,7 +53,8 @@ internal static class FileEndpoints
     }
 
     private static Task<FileEntry> UploadAsync(
-        [Description(FilePath)] string path, HttpRequest request, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description(FilePath)] string path, HttpRequest request, IfMatch ifMatch, ClusterConnection cluster,
+        CancellationToken cancellationToken)
     {
         // Either would replace the file with bytes that the sender did not mean as its whole content.
         if (request.ContentType?.StartsWith("multipart/", StringComparison.OrdinalIgnoreCase) == true
@@ -65,12 +66,12 @@ internal static class FileEndpoints
         if (request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
             size.MaxRequestBodySize = ClusterFiles.MaxFileBytes;
 
-        return cluster.Client.Files.PutAsync(request.Body, path, null, cancellationToken);
+        return cluster.Client.Files.IfMatch(ifMatch.ETag).PutAsync(request.Body, path, null, cancellationToken);
     }
 
     private static async Task<NoContent> DeleteAsync(
-        [Description(FilePath)] string path, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        await cluster.Client.Files.DeleteAsync(path, cancellationToken)
+        [Description(FilePath)] string path, IfMatch ifMatch, ClusterConnection cluster, CancellationToken cancellationToken) =>
+        await cluster.Client.Files.IfMatch(ifMatch.ETag).DeleteAsync(path, cancellationToken)
             ? TypedResults.NoContent()
             : throw new FileStoreException(FileStoreError.NotFound, $"'{path}' does not exist.");
 }

@@ -49,6 +49,7 @@ internal static class ModelEndpoints
     private static async Task<Ok<PublishedModel>> PublishAsync(
         [Description("The model.")] string name,
         HttpRequest request,
+        IfMatch ifMatch,
         ClusterConnection cluster,
         IOptions<AccessOptions> access,
         [FromQuery, Description("For an imported model: the names of its input columns, in order.")] string[]? column = null,
@@ -57,22 +58,23 @@ internal static class ModelEndpoints
     {
         var file = await Upload.ReadAsync(request, access.Value.MaxUploadBytes, cancellationToken);
         var options = new OnnxOptions { Columns = column ?? [], Classes = @class ?? [] };
-        return TypedResults.Ok(await cluster.Client.Models.PublishAsync(name, file, options, cancellationToken));
+        return TypedResults.Ok(await cluster.Client.Models.IfMatch(ifMatch.ETag).PublishAsync(name, file, options, cancellationToken));
     }
 
     private static async Task<NoContent> DeleteAsync(
-        [Description("The model.")] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description("The model.")] string name, IfMatch ifMatch, ClusterConnection cluster, CancellationToken cancellationToken)
     {
-        await cluster.Client.Models.DeleteAsync(name, cancellationToken);
+        await cluster.Client.Models.IfMatch(ifMatch.ETag).DeleteAsync(name, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<Ok<PublishedModel>> UseVersionAsync(
         [Description("The model.")] string name,
         [Description("The number of the version.")] int version,
+        IfMatch ifMatch,
         ClusterConnection cluster,
         CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Models.UseVersionAsync(name, version, cancellationToken));
+        TypedResults.Ok(await cluster.Client.Models.IfMatch(ifMatch.ETag).UseVersionAsync(name, version, cancellationToken));
 
     private static async Task<Ok<IReadOnlyList<ModelPrediction>>> PredictAsync(
         [Description("The model.")] string name,

@@ -53,6 +53,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         FileStoreException { Error: FileStoreError.Unavailable } => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         FileStoreException { Error: FileStoreError.Full } => (StatusCodes.Status507InsufficientStorage, exception.Message),
         FileStoreException => (StatusCodes.Status400BadRequest, exception.Message),
+        StateChangedException => (StatusCodes.Status412PreconditionFailed, exception.Message),
         AccessDeniedException => (StatusCodes.Status403Forbidden, exception.Message),
         MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),
         SagaNotFoundException => (StatusCodes.Status404NotFound, exception.Message),

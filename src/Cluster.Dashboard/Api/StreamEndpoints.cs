@@ -46,9 +46,9 @@ internal static class StreamEndpoints
     }
 
     private static async Task<Results<Ok<DeadLetter>, ProblemHttpResult>> SkipAsync(
-        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description(NameIs)] string name, IfMatch ifMatch, ClusterConnection cluster, CancellationToken cancellationToken)
     {
-        var stream = cluster.Client.Streams.Get(name);
+        var stream = cluster.Client.Streams.Get(name).IfMatch(ifMatch.ETag);
         try
         {
             return TypedResults.Ok(await stream.SkipAsync(cancellationToken));
@@ -62,11 +62,12 @@ internal static class StreamEndpoints
     private static async Task<Ok<StreamStatus>> RewindAsync(
         [Description(NameIs)] string name,
         [Description("Windows that end after this time take events again. By default, now.")] DateTimeOffset? to,
+        IfMatch ifMatch,
         ClusterConnection cluster,
         TimeProvider time,
         CancellationToken cancellationToken)
     {
-        var stream = cluster.Client.Streams.Get(name);
+        var stream = cluster.Client.Streams.Get(name).IfMatch(ifMatch.ETag);
         await stream.RewindAsync(to ?? time.GetUtcNow(), cancellationToken);
         return TypedResults.Ok(await stream.GetStatusAsync(cancellationToken));
     }
@@ -80,9 +81,9 @@ internal static class StreamEndpoints
             TypedResults.Ok(view.Of(await cluster.Client.Streams.Get(name).GetStatusAsync(cancellationToken)));
 
     private static async Task<Ok<StreamStatus>> StopAsync(
-        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description(NameIs)] string name, IfMatch ifMatch, ClusterConnection cluster, CancellationToken cancellationToken)
     {
-        var stream = cluster.Client.Streams.Get(name);
+        var stream = cluster.Client.Streams.Get(name).IfMatch(ifMatch.ETag);
         await stream.StopAsync(cancellationToken);
         return TypedResults.Ok(await stream.GetStatusAsync(cancellationToken));
     }

@@ -20,6 +20,9 @@ internal sealed class UnknownParametersMiddleware(RequestDelegate next)
             if (context.Request.Query.Keys.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } parameter)
                 throw new ArgumentException($"The query has the unknown parameter '{parameter}'. This call takes {takes}.");
 
+            if (IfMatch.IsIgnored(context.Request, route))
+                throw new ArgumentException("This call takes no If-Match, so nothing was done. Leave the header out.");
+
             if (route.Metadata.GetMetadata<IAcceptsMetadata>() is null && await FirstFieldAsync(context) is { } field)
                 throw new ArgumentException($"The body has the unknown field '{field}'. This call takes no body, and {takes}.");
         }

@@ -34,6 +34,9 @@ public abstract class FindingComponent<T> : FilteredComponent
             Found = new(null, null, null);
     }
 
+    /// <summary>Searches now, for a page that has just changed something.</summary>
+    protected void Refresh() => _changed.TrySetResult();
+
     protected override void OnShown() => _ = PollAsync();
 
     private async Task PollAsync()

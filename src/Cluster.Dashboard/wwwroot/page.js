@@ -11,11 +11,12 @@ window.clusterPage = {
     sqlHistory: 'cluster-sql-history',
     chosenFile: (input, index) => input.files[index]?.name ?? null,
     // Resolves to the reason for a failure, or null. Unlike fetch, XMLHttpRequest reports an upload's progress.
-    upload: (input, index, url, progress) => new Promise(resolve => {
+    upload: (input, index, url, eTag, progress) => new Promise(resolve => {
         if (!input.files[index]) return resolve('Cancelled.');
         const request = input.request = new XMLHttpRequest();
         request.open('PUT', url);
         request.setRequestHeader('Content-Type', 'application/octet-stream');
+        request.setRequestHeader('If-Match', `"${eTag}"`);
         request.responseType = 'json';
         progress.value = 0;
         request.upload.onprogress = event => { progress.value = event.loaded / (event.total || 1); };
@@ -37,6 +38,18 @@ window.clusterPage = {
     },
     copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
 };
+
+// A double click acts once. Its second click would repeat the action, or close the dialog that the first has opened. Sorting may repeat.
+window.addEventListener('click', event => {
+    if (event.detail < 2 || !event.target.closest('button:not(th button), .mud-menu-item, .mud-overlay')) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+}, { capture: true });
+
+// So does an Enter key that is held down.
+window.addEventListener('keydown', event => {
+    if (event.repeat && event.key === 'Enter' && event.target.closest('button, input')) event.preventDefault();
+}, { capture: true });
 
 // The browser would resolve the link's #main against the base address, and open the overview.
 document.addEventListener('click', event => {

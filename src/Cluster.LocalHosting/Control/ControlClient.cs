@@ -17,6 +17,7 @@ namespace Cluster.LocalHosting.Control;
 /// PUT    /api/resources/{group}/replicas             {"count": 5}
 /// POST   /api/shutdown
 /// </code>
+/// A change with <c>?ifMatch=</c> and an outdated <see cref="ResourceStatus.ETag"/> is refused with 412.
 /// Errors are problem details (RFC 9457) whose <c>detail</c> names the problem and the remedy.
 /// </summary>
 public sealed class ControlClient : IDisposable
@@ -81,20 +82,28 @@ public sealed class ControlClient : IDisposable
                 $"api/resources/{Uri.EscapeDataString(name)}/logs?tail={tail}&follow={(follow ? "true" : "false")}", cancellationToken);
 
     /// <summary>Starts a stopped resource.</summary>
-    public Task StartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "start", cancellationToken);
+    public Task StartAsync(string name, CancellationToken cancellationToken = default) => ActAsync(name, "start", null, cancellationToken);
 
     /// <summary>Stops a resource and waits for it to exit. A silo drains first.</summary>
-    public Task StopAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "stop", cancellationToken);
+    public Task StopAsync(string name, CancellationToken cancellationToken = default) => ActAsync(name, "stop", null, cancellationToken);
 
     /// <summary>Stops a resource and starts it again.</summary>
-    public Task RestartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "restart", cancellationToken);
+    public Task RestartAsync(string name, CancellationToken cancellationToken = default) =>
+        ActAsync(name, "restart", null, cancellationToken);
+
+    /// <summary>Starts, stops or restarts a resource. With <paramref name="ifMatch"/>, only if it still has that tag.</summary>
+    public Task ActAsync(string name, string action, string? ifMatch, CancellationToken cancellationToken) =>
+        SendAsync<JsonElement>(HttpMethod.Post, PathOf(name, action, ifMatch), null, cancellationToken);
 
     /// <summary>
     /// Scales a group. Removed replicas drain first. Returns once the change is accepted; watch the resources to see it complete.
     /// </summary>
     public Task<IReadOnlyList<ResourceStatus>> ScaleAsync(string group, int count, CancellationToken cancellationToken = default) =>
-        SendAsync<IReadOnlyList<ResourceStatus>>(
-            HttpMethod.Put, $"api/resources/{Uri.EscapeDataString(group)}/replicas", new { count }, cancellationToken);
+        ScaleAsync(group, count, null, cancellationToken);
+
+    /// <summary>Scales a group. With <paramref name="ifMatch"/>, only if the group still has that tag.</summary>
+    public Task<IReadOnlyList<ResourceStatus>> ScaleAsync(string group, int count, string? ifMatch, CancellationToken cancellationToken) =>
+        SendAsync<IReadOnlyList<ResourceStatus>>(HttpMethod.Put, PathOf(group, "replicas", ifMatch), new { count }, cancellationToken);
 
     /// <summary>Stops the whole application, in the reverse of its starting order. Returns when the AppHost has accepted it.</summary>
     public Task ShutdownAsync(CancellationToken cancellationToken = default) =>
@@ -115,8 +124,8 @@ public sealed class ControlClient : IDisposable
         }
     }
 
-    private Task PostAsync(string name, string action, CancellationToken cancellationToken) =>
-        SendAsync<JsonElement>(HttpMethod.Post, $"api/resources/{Uri.EscapeDataString(name)}/{action}", null, cancellationToken);
+    private static string PathOf(string name, string action, string? ifMatch) =>
+        $"api/resources/{Uri.EscapeDataString(name)}/{action}{(ifMatch is null ? "" : $"?ifMatch={Uri.EscapeDataString(ifMatch)}")}";
 
     private async Task<T> SendAsync<T>(HttpMethod method, string path, object? body, CancellationToken cancellationToken)
     {

@@ -38,15 +38,18 @@ internal sealed class ControlServer : IAsyncDisposable
         resources.MapGet("", () => application.Statuses);
         resources.MapGet("/watch", (HttpContext context) => SendAsync(context, WatchAsync));
         resources.MapGet("/{name}/logs", SendLogsAsync);
-        resources.MapPost("/{name}/start", (string name) => AfterAsync(application.StartResourceAsync(name)));
-        resources.MapPost("/{name}/stop", (string name) => AfterAsync(application.StopResourceAsync(name)));
-        resources.MapPost("/{name}/restart", (string name) => AfterAsync(application.RestartResourceAsync(name)));
+        MapAction("start", application.StartResourceAsync);
+        MapAction("stop", application.StopResourceAsync);
+        MapAction("restart", application.RestartResourceAsync);
         resources.MapPut("/{group}/replicas", (string group, HttpRequest request) => AfterAsync(ScaleAsync(group, request)));
         _server.MapPost("/api/shutdown", () =>
         {
             application.RequestShutdown();
             return Results.Accepted(null, new { accepted = true });
         });
+
+        void MapAction(string action, Func<string, Task> act) =>
+            resources.MapPost($"/{{name}}/{action}", (string name, string? ifMatch) => AfterAsync(act(application.IfMatch(name, ifMatch))));
     }
 
     /// <summary>Starts listening, and returns the address and token.</summary>
@@ -109,7 +112,7 @@ internal sealed class ControlServer : IAsyncDisposable
         try
         {
             var body = await request.ReadFromJsonAsync<JsonElement>();
-            _application.Scale(group, body.GetProperty("count").GetInt32());
+            _application.Scale(_application.IfMatch(group, request.Query["ifMatch"]), body.GetProperty("count").GetInt32());
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {

@@ -56,6 +56,13 @@ internal abstract class ControlledApplication
         await StartResourceAsync(name);
     }
 
+    /// <summary>Returns the name, if no tag is given or the resource or group still has it.</summary>
+    /// <exception cref="RequestRefusedException">It has another tag.</exception>
+    public string IfMatch(string name, string? eTag) => eTag is null || eTag == ResourceStatus.ETagOf(Named(name))
+        ? name
+        : throw new RequestRefusedException(
+            412, $"The resource {name} has changed since you saw it, so nothing was done. Check its present state, and decide again.");
+
     /// <summary>Requests that the application stop, without waiting for it.</summary>
     public void RequestShutdown() => _shutdown.TrySetResult();
 
@@ -84,7 +91,7 @@ internal abstract class ControlledApplication
 }
 
 /// <summary>Thrown when the engine rejects a request.</summary>
-/// <param name="statusCode">The HTTP status: 400, 401, 404 or 409.</param>
+/// <param name="statusCode">The HTTP status: 400, 401, 404, 409 or 412.</param>
 /// <param name="message">The problem and the remedy.</param>
 internal sealed class RequestRefusedException(int statusCode, string message) : Exception(message)
 {

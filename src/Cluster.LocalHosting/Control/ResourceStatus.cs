@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace Cluster.LocalHosting.Control;
@@ -29,7 +30,14 @@ public sealed record ResourceStatus(
     DateTimeOffset? StartedAt,
     int Restarts,
     int? ExitCode,
-    string? LogFile);
+    string? LogFile)
+{
+    /// <summary>Names the resource's process. A request that gives this tag is refused once the resource has another process.</summary>
+    public string ETag => ProcessId?.ToString(CultureInfo.InvariantCulture) ?? "none";
+
+    /// <summary>Returns the tag of a group: those of its replicas, separated by commas.</summary>
+    public static string ETagOf(IEnumerable<ResourceStatus> replicas) => string.Join(',', replicas.Select(replica => replica.ETag));
+}
 
 /// <summary>The lifecycle state of a resource.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<ResourceState>))]

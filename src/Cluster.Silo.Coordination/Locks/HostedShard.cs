@@ -113,12 +113,14 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     });
 
     /// <summary>Revokes a lock from its holders. Completes once the break is stored, or with null if it is not held.</summary>
-    public Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason)
+    public Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason, string? ifMatch)
     {
         var done = new TaskCompletionSource<LockBreakRecord?>(TaskCreationOptions.RunContinuationsAsynchronously);
         Do((shard, now) =>
         {
-            if (shard.Break(key, by, reason, _host.Time.GetUtcNow(), broken => done.TrySetResult(broken), now) is { } broken)
+            if (shard.DescribeHeld(key, now) is { } held && ETags.Differs(ifMatch, held.ETag))
+                done.TrySetException(ETags.Changed($"lock {key.Name}"));
+            else if (shard.Break(key, by, reason, _host.Time.GetUtcNow(), broken => done.TrySetResult(broken), now) is { } broken)
                 _host.Logger.Broken(broken.Name, broken.By, broken.Reason, string.Join(", ", broken.Holders));
             else
                 done.TrySetResult(null);

@@ -79,7 +79,8 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 
     public Task<LockStatistics> CountAsync() => Task.FromResult(_shard!.Count());
 
-    public Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason) => _shard!.BreakAsync(key, by, reason);
+    public Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason, string? ifMatch) =>
+        _shard!.BreakAsync(key, by, reason, ifMatch);
 
     public Task<LockBreakRecord[]> BreaksAsync() => Task.FromResult(_shard!.Breaks());
 

@@ -30,6 +30,12 @@ internal sealed record ScheduleRecord(
     [Id(4)]
     public ImmutableList<ScheduleRun> Runs { get; init; } = [];
 
+    /// <summary>The number of manual runs so far. <see cref="Runs"/> forgets them.</summary>
+    [Id(5)]
+    public long Triggers { get; init; }
+
+    public string ETag => ETags.Of(Definition, IsPaused, Triggers);
+
     public DateTimeOffset? NextAt => IsPaused ? null : Ticks.Of(Definition).After(Through);
 
     /// <summary>Whether ticks have to wait before they can become runs. They may then count as missed.</summary>
@@ -49,7 +55,7 @@ internal sealed record ScheduleRecord(
 
     public ScheduleRecord Trigger(string request, DateTimeOffset now) => Find(IdOfTrigger(request)) is not null ? this
         : IsFull ? throw new ClusterException($"The schedule {Definition.Name} has {MaxOpenRuns} runs that have not ended. Wait for them.")
-        : Add(new ScheduleRun(IdOfTrigger(request), now, ScheduleRunState.Waiting));
+        : Add(new ScheduleRun(IdOfTrigger(request), now, ScheduleRunState.Waiting)) with { Triggers = Triggers + 1 };
 
     public ScheduleRun? Find(string id) => Runs.Find(run => run.Id == id);
 

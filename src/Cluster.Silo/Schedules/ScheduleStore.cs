@@ -39,17 +39,18 @@ internal sealed class ScheduleStore(ClusterClient cluster, TimeProvider time)
         },
         cancellationToken: token);
 
-    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken) => cluster.Transactions.RunAsync(
+    public Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken token) => cluster.Transactions.RunAsync(
         async transaction =>
         {
             var names = (await transaction.ReadAsync(Names)).Value ?? [];
             if (!names.Contains(name))
                 return false;
+            ETags.Check(ifMatch, (await transaction.ReadAsync(Of(name))).Value?.ETag, $"schedule {name}");
             transaction.Write(Names, [.. names.Where(other => other != name)]);
             transaction.Delete(Of(name));
             return true;
         },
-        cancellationToken: cancellationToken);
+        cancellationToken: token);
 
     /// <summary>Changes a record by compare-and-set. Returns the new record, or null if there is no such schedule.</summary>
     public async Task<ScheduleRecord?> UpdateAsync(

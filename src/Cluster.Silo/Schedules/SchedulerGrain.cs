@@ -41,20 +41,21 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
 
     public async Task<ScheduleStatus[]> ListAsync(CancellationToken cancellationToken) =>
     [
-        .. (await store.ListAsync(cancellationToken))
-            .Select(record => new ScheduleStatus(record.Definition, record.IsPaused, record.NextAt, record.Runs.Reverse().ToArray())),
+        .. (await store.ListAsync(cancellationToken)).Select(record =>
+            new ScheduleStatus(record.Definition, record.IsPaused, record.NextAt, record.Runs.Reverse().ToArray()) { ETag = record.ETag }),
     ];
 
-    public async Task<bool> PauseAsync(string name, bool isPaused, CancellationToken cancellationToken) =>
-        await ChangeAsync(name, record => record.Pause(isPaused, time.GetUtcNow()), cancellationToken) is not null;
+    public async Task<bool> PauseAsync(string name, bool isPaused, string? ifMatch, CancellationToken cancellationToken) =>
+        await ChangeAsync(name, ifMatch, record => record.Pause(isPaused, time.GetUtcNow()), cancellationToken) is not null;
 
-    public async Task<ScheduleRun?> TriggerAsync(string name, string request, CancellationToken cancellationToken)
+    public async Task<ScheduleRun?> TriggerAsync(string name, string request, string? ifMatch, CancellationToken cancellationToken)
     {
-        var changed = await ChangeAsync(name, record => record.Trigger(request, time.GetUtcNow()), cancellationToken);
+        var changed = await ChangeAsync(name, ifMatch, record => record.Trigger(request, time.GetUtcNow()), cancellationToken);
         return changed?.Find(changed.IdOfTrigger(request));
     }
 
-    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken) => store.DeleteAsync(name, cancellationToken);
+    public Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken) =>
+        store.DeleteAsync(name, ifMatch, cancellationToken);
 
     public Task WakeAsync()
     {
@@ -73,11 +74,19 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
     private static partial void LogEnded(ILogger logger, LogLevel level, string run, ScheduleRunState state, string? message);
 
     private async Task<ScheduleRecord?> ChangeAsync(
-        string name, Func<ScheduleRecord, ScheduleRecord> change, CancellationToken cancellationToken)
+        string name, string? ifMatch, Func<ScheduleRecord, ScheduleRecord> change, CancellationToken cancellationToken)
     {
-        var changed = await store.UpdateAsync(name, change, cancellationToken);
+        var changed = await store.UpdateAsync(name, ChangeIfMatching, cancellationToken);
         await WakeAsync();
         return changed;
+
+        // A client repeats a call whose reply is late. The repetition changes nothing, and must succeed.
+        ScheduleRecord ChangeIfMatching(ScheduleRecord record)
+        {
+            var next = change(record);
+            ETags.Check(ReferenceEquals(next, record) ? null : ifMatch, record.ETag, $"schedule {name}");
+            return next;
+        }
     }
 
     private async Task StepAsync(CancellationToken cancellationToken)

@@ -18,8 +18,18 @@ public sealed class ClusterFiles
     public const long MaxFileBytes = 10_000L * IFilesGrain.PieceBytes;
 
     private readonly FileCalls _calls;
+    private readonly string? _ifMatch;
 
     internal ClusterFiles(IGrainFactory grains) => _calls = new FileCalls(grains);
+
+    private ClusterFiles(FileCalls calls, string? ifMatch) => (_calls, _ifMatch) = (calls, ifMatch);
+
+    /// <summary>
+    /// Returns a handle that writes or deletes a file only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>. The check comes just before the change, so it misses a write in that instant.
+    /// </summary>
+    /// <param name="eTag">The <see cref="FileEntry.ETag"/> that you saw, <c>none</c> if there was none, or null for any state.</param>
+    public ClusterFiles IfMatch(string? eTag) => new(_calls, eTag);
 
     /// <summary>Lists the stores, sorted by name.</summary>
     public async Task<IReadOnlyList<StoreInfo>> ListStoresAsync(CancellationToken cancellationToken = default) =>
@@ -73,6 +83,7 @@ public sealed class ClusterFiles
         var piece = await ReadPieceAsync(content, cancellationToken).ConfigureAwait(false);
         if (piece.Length < IFilesGrain.PieceBytes)
         {
+            await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
             var file = await _calls.CommitAsync(
                 path, isRepeatable: false, grain => grain.PutAsync(path, piece, cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
@@ -100,6 +111,7 @@ public sealed class ClusterFiles
                     break;
             }
 
+            await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
             return await _calls.CommitAsync(
                 path, isRepeatable: true, grain => grain.CompleteAsync(path, upload, [.. tags], cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
@@ -164,10 +176,18 @@ public sealed class ClusterFiles
     /// <summary>Deletes the file with exactly this path, and returns whether it existed. A folder is refused.</summary>
     /// <exception cref="AccessDeniedException">No access rule allows this program to write the path.</exception>
     /// <exception cref="OutcomeUnknownException">The call got no response. The file may have been deleted.</exception>
-    public Task<bool> DeleteAsync(string path, CancellationToken cancellationToken = default)
+    public async Task<bool> DeleteAsync(string path, CancellationToken cancellationToken = default)
     {
         Validate(path);
-        return _calls.CommitAsync(path, isRepeatable: false, grain => grain.DeleteAsync(path, cancellationToken), cancellationToken);
+        await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
+        return await _calls.CommitAsync(path, isRepeatable: false, grain => grain.DeleteAsync(path, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    private async Task ThrowIfChangedAsync(string path, CancellationToken cancellationToken)
+    {
+        if (_ifMatch is not null)
+            ETags.Check(_ifMatch, (await FindAsync(path, cancellationToken).ConfigureAwait(false))?.ETag, $"file {path}");
     }
 
     private static void Validate(string path)

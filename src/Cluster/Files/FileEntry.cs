@@ -15,6 +15,9 @@ public sealed record FileEntry(
     /// <summary>Gets whether this is a folder.</summary>
     public bool IsFolder => Path.EndsWith('/');
 
+    /// <summary>Gets a tag of the file's version, for <see cref="ClusterFiles.IfMatch"/>.</summary>
+    public string ETag => ETags.Of(Version);
+
     /// <summary>Gets the last segment of the path, without slashes.</summary>
     public string Name => Path.TrimEnd('/').Split('/')[^1];
 }

@@ -32,6 +32,15 @@ public sealed class ClusterModels
 
     private IModelCatalogGrain Catalog => _grains.GetGrain<IModelCatalogGrain>(0);
 
+    private string? Seen { get; init; }
+
+    /// <summary>
+    /// Returns a handle that publishes, switches or deletes a model only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>.
+    /// </summary>
+    /// <param name="eTag">The <see cref="PublishedModel.ETag"/> that you saw, <c>none</c> if there was none, or null for any state.</param>
+    public ClusterModels IfMatch(string? eTag) => new(_grains) { Seen = eTag };
+
     /// <summary>
     /// Publishes a trained model as the next version of a name. When the task completes, all predictions for the name use this version.
     /// </summary>
@@ -179,14 +188,14 @@ public sealed class ClusterModels
     public Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
-        return Catalog.UseVersionAsync(name, version, cancellationToken);
+        return Catalog.UseVersionAsync(name, version, Seen, cancellationToken);
     }
 
     /// <summary>Deletes a model and all its versions. Has no effect if the model does not exist.</summary>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
-        return Catalog.DeleteAsync(name, cancellationToken);
+        return Catalog.DeleteAsync(name, Seen, cancellationToken);
     }
 
     internal Task<ServedVersion> FindAsync(string name, CancellationToken cancellationToken)
@@ -212,6 +221,6 @@ public sealed class ClusterModels
             await _grains.GetGrain<IModelPieceGrain>(upload.KeyOf(piece)).WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
         }
 
-        return await Catalog.PublishAsync(name, upload, cancellationToken).ConfigureAwait(false);
+        return await Catalog.PublishAsync(name, upload, Seen, cancellationToken).ConfigureAwait(false);
     }
 }

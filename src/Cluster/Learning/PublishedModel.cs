@@ -9,7 +9,11 @@ namespace Cluster.Learning;
 /// <param name="Versions">All versions, oldest first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PublishedModel")]
 public sealed record PublishedModel(
-    [property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions);
+    [property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions)
+{
+    /// <summary>Gets a tag of the versions and of which one is served, for <see cref="ClusterModels.IfMatch"/>.</summary>
+    public string ETag => ETags.Of([Name, Version, .. Versions.Select(version => version.Published.UtcTicks)]);
+}
 
 /// <summary>A version of a published model.</summary>
 /// <param name="Number">The version number, starting at 1. Numbers start again only if the whole model is deleted.</param>

@@ -14,8 +14,11 @@ public sealed partial class ClusterLocks
 {
     private const int MaxNameLength = 512;
     private readonly LockSession _session;
+    private readonly string? _ifMatch;
 
     internal ClusterLocks(LockSession session) => _session = session;
+
+    private ClusterLocks(LockSession session, string? ifMatch) => (_session, _ifMatch) = (session, ifMatch);
 
     /// <summary>
     /// Gets an exclusive lock by name. With <paramref name="sticky"/>, this process keeps the lock between uses until another process
@@ -117,6 +120,13 @@ public sealed partial class ClusterLocks
     }
 
     /// <summary>
+    /// Returns a handle that breaks a lock only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>.
+    /// </summary>
+    /// <param name="eTag">The <see cref="LockStatus.ETag"/> that you saw, or null for any state.</param>
+    public ClusterLocks IfMatch(string? eTag) => new(_session, eTag);
+
+    /// <summary>
     /// Breaks a lock: records the action in the audit trail, then takes the lock from its holders. Returns null if the lock is not held.
     /// </summary>
     /// <remarks>
@@ -133,7 +143,7 @@ public sealed partial class ClusterLocks
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         return Shard(LockShards.Of(Checked(name)))
-            .BreakAsync(new LockKey(name, isSemaphore), by ?? $"{Environment.UserName}@{Environment.MachineName}", reason)
+            .BreakAsync(new LockKey(name, isSemaphore), by ?? $"{Environment.UserName}@{Environment.MachineName}", reason, _ifMatch)
             .WaitAsync(cancellationToken);
     }
 

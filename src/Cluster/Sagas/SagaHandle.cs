@@ -27,6 +27,15 @@ public sealed class SagaHandle
 
     private ISagaGrain Grain => _grains.GetGrain<ISagaGrain>(Id);
 
+    private string? Seen { get; init; }
+
+    /// <summary>
+    /// Returns a handle that signals, repairs, ends or purges the saga only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>.
+    /// </summary>
+    /// <param name="eTag">The <see cref="SagaStatus.ETag"/> that you saw, or null for any state.</param>
+    public SagaHandle IfMatch(string? eTag) => new(_sagas, _grains, Id, IsNew) { Seen = eTag };
+
     /// <summary>Gets the current status of the saga.</summary>
     /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     public Task<SagaStatus> GetStatusAsync(CancellationToken cancellationToken = default) => GetStatusAsync(null, cancellationToken);
@@ -167,9 +176,13 @@ public sealed class SagaHandle
     {
         ThrowIfInTransaction();
         var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        ETags.Check(Seen, status.ETag, $"saga {Id}");
         if (!status.IsFinal)
             throw new SagaInterventionException($"The saga {Id} has not ended. Cancel or terminate it first.");
-        if (await _sagas.PurgeAsync([Id], new SagaFilter(), cancellationToken).ConfigureAwait(false) == 0)
+
+        // Another saga may have taken the ID since.
+        var same = new SagaFilter { From = status.StartedAt, To = status.StartedAt.AddTicks(1) };
+        if (await _sagas.PurgeAsync([Id], Seen is null ? new SagaFilter() : same, cancellationToken).ConfigureAwait(false) == 0)
             throw new SagaInterventionException($"The saga {Id} has undelivered messages, or its parent has not ended. Try again later.");
     }
 
@@ -181,7 +194,7 @@ public sealed class SagaHandle
             throw new ArgumentException("The name of a signal must have 1 to 64 letters, digits, '-' or '_'.", nameof(name));
         ThrowIfInTransaction();
         var signal = new SagaSignal(name, SagaPayload.Compact(payload), ActorName(by), default) { BaseTypes = baseTypes };
-        return Grain.SignalAsync(signal, cancellationToken);
+        return Grain.SignalAsync(signal, Seen, cancellationToken);
     }
 
     private static string ActorName(string? by)
@@ -193,13 +206,13 @@ public sealed class SagaHandle
     private Task InterveneAsync(SagaAction action, string? step, string reason, string? by, CancellationToken cancellationToken) =>
         Grain.InterveneAsync(Order(action, step, reason, by), cancellationToken);
 
-    private static SagaOrder Order(SagaAction action, string? step, string reason, string? by)
+    private SagaOrder Order(SagaAction action, string? step, string reason, string? by)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         if (reason.Length > 500)
             throw new ArgumentException($"A reason may have at most 500 characters; this one has {reason.Length}.", nameof(reason));
         ThrowIfInTransaction();
-        return new SagaOrder(action, step, ActorName(by), reason);
+        return new SagaOrder(action, step, ActorName(by), reason) { IfMatch = Seen };
     }
 
     private static void ThrowIfInTransaction()

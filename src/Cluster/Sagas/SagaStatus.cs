@@ -41,6 +41,13 @@ public sealed record SagaStatus(
     /// </summary>
     public bool NeedsAttention => Problem is not null || Steps.Any(step => step.IsStuck);
 
+    /// <summary>
+    /// Gets a tag of the saga's state, its steps' states and its last intervention, for <see cref="SagaHandle.IfMatch"/>. It may be null in
+    /// lists.
+    /// </summary>
+    [Id(30)]
+    public string? ETag { get; init; }
+
     /// <summary>The serialized state, for callers that know its type.</summary>
     [Id(13)]
     internal byte[]? Serialized { get; init; }

@@ -15,6 +15,15 @@ public sealed class ClusterSchedules
 
     private ISchedulerGrain Scheduler => _grains.GetGrain<ISchedulerGrain>(0);
 
+    private string? Seen { get; init; }
+
+    /// <summary>
+    /// Returns a handle that pauses, resumes, triggers or deletes a schedule only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>.
+    /// </summary>
+    /// <param name="eTag">The <see cref="ScheduleStatus.ETag"/> that you saw, or null for any state.</param>
+    public ClusterSchedules IfMatch(string? eTag) => new(_grains) { Seen = eTag };
+
     /// <summary>Creates a schedule, or replaces its definition. A paused schedule stays paused, and started runs do not change.</summary>
     /// <exception cref="ArgumentException">The definition is not valid, or the cluster has 500 schedules.</exception>
     /// <exception cref="AccessDeniedException">The silos have access rules, and this program is not a developer.</exception>
@@ -31,24 +40,24 @@ public sealed class ClusterSchedules
     /// <summary>Pauses a schedule. Runs in progress continue. Ticks during the pause never run, and do not count as missed.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
     public Task PauseAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: true, cancellationToken));
+        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: true, Seen, cancellationToken));
 
     /// <summary>Resumes a paused schedule with its next tick.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
     public Task ResumeAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: false, cancellationToken));
+        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: false, Seen, cancellationToken));
 
     /// <summary>Adds a run now, also to a paused schedule. It waits for earlier runs unless the schedule allows overlaps.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
     /// <exception cref="ClusterException">A hundred runs of the schedule have not ended.</exception>
     public async Task<ScheduleRun> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
-        await Scheduler.TriggerAsync(name, Guid.NewGuid().ToString("N")[..12], cancellationToken).ConfigureAwait(false)
+        await Scheduler.TriggerAsync(name, Guid.NewGuid().ToString("N")[..12], Seen, cancellationToken).ConfigureAwait(false)
         ?? throw Unknown(name);
 
     /// <summary>Deletes a schedule. Runs in progress continue.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.DeleteAsync(name, cancellationToken));
+        RequireAsync(name, Scheduler.DeleteAsync(name, Seen, cancellationToken));
 
     private static async Task RequireAsync(string name, Task<bool> existed)
     {

@@ -14,13 +14,13 @@ internal interface ISchedulerGrain : IGrainWithIntegerKey
     Task<ScheduleStatus[]> ListAsync(CancellationToken cancellationToken);
 
     [Alias("Pause")]
-    Task<bool> PauseAsync(string name, bool isPaused, CancellationToken cancellationToken);
+    Task<bool> PauseAsync(string name, bool isPaused, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("Trigger"), Idempotent]
-    Task<ScheduleRun?> TriggerAsync(string name, string request, CancellationToken cancellationToken);
+    Task<ScheduleRun?> TriggerAsync(string name, string request, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("Delete")]
-    Task<bool> DeleteAsync(string name, CancellationToken cancellationToken);
+    Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken);
 
     /// <summary>Activates the grain, and makes it read the schedules again.</summary>
     [Alias("Wake")]

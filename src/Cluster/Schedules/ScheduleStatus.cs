@@ -10,4 +10,9 @@ public sealed record ScheduleStatus(
     [property: Id(0)] ScheduleDefinition Definition,
     [property: Id(1)] bool IsPaused,
     [property: Id(2)] DateTimeOffset? NextAt,
-    [property: Id(3)] IReadOnlyList<ScheduleRun> Runs);
+    [property: Id(3)] IReadOnlyList<ScheduleRun> Runs)
+{
+    /// <summary>Gets a tag of the definition, the pause and the manual runs, for <see cref="ClusterSchedules.IfMatch"/>.</summary>
+    [Id(4)]
+    public string? ETag { get; init; }
+}

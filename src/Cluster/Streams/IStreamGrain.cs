@@ -38,19 +38,19 @@ internal interface IStreamGrain : IGrainWithStringKey
 
     /// <summary>Stops the stream after its next epoch. Returns false while it is still stopping, so the caller polls.</summary>
     [Alias("Stop"), Idempotent]
-    Task<bool> StopAsync(CancellationToken cancellationToken);
+    Task<bool> StopAsync(string? ifMatch, CancellationToken cancellationToken);
 
     /// <summary>Sets aside the event that blocks the stream, and returns it. Returns null if there is none.</summary>
     [Alias("Skip"), ResponseTimeout("00:00:30")]
-    Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken);
+    Task<DeadLetter?> SkipAsync(string? ifMatch, CancellationToken cancellationToken);
 
     /// <summary>Rewinds event time to the given ticks. Returns false if the stream does not exist.</summary>
     [Alias("Rewind"), ResponseTimeout("00:00:30")]
-    Task<bool> RewindAsync(long time, CancellationToken cancellationToken);
+    Task<bool> RewindAsync(long time, string? ifMatch, CancellationToken cancellationToken);
 
     /// <summary>Deletes all stored data of a stream that is not running.</summary>
     [Alias("Forget"), Idempotent, ResponseTimeout("00:00:30")]
-    Task ForgetAsync(CancellationToken cancellationToken);
+    Task ForgetAsync(string? ifMatch, CancellationToken cancellationToken);
 }
 
 /// <summary>Accepts pushed events and reads views, on whichever silo receives the call. The key is 0.</summary>

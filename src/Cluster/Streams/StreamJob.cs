@@ -20,6 +20,15 @@ public sealed class StreamJob
 
     private IStreamGrain Grain => _grains.GetGrain<IStreamGrain>(Name);
 
+    private string? Seen { get; init; }
+
+    /// <summary>
+    /// Returns a handle that stops, rewinds or forgets the stream, or skips an event, only in the state that you saw, and otherwise throws
+    /// <see cref="StateChangedException"/>.
+    /// </summary>
+    /// <param name="eTag">The <see cref="StreamStatus.ETag"/> that you saw, or null for any state.</param>
+    public StreamJob IfMatch(string? eTag) => new(_grains, Name) { Seen = eTag };
+
     /// <summary>Gets the stream's current status.</summary>
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task<StreamStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
@@ -66,7 +75,8 @@ public sealed class StreamJob
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
-        while (!await Grain.StopAsync(cancellationToken).ConfigureAwait(false))
+        // Only the first call decides. The others wait for the stop.
+        for (var seen = Seen; !await Grain.StopAsync(seen, cancellationToken).ConfigureAwait(false); seen = null)
         {
             cancellationToken.ThrowIfCancellationRequested();
             await GetStatusAsync(cancellationToken).ConfigureAwait(false);
@@ -82,7 +92,7 @@ public sealed class StreamJob
     public async Task<DeadLetter> SkipAsync(CancellationToken cancellationToken = default)
     {
         await GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        return await Grain.SkipAsync(cancellationToken).ConfigureAwait(false)
+        return await Grain.SkipAsync(Seen, cancellationToken).ConfigureAwait(false)
             ?? throw new InvalidOperationException($"No event blocks the stream {Name}, so there is nothing to skip.");
     }
 
@@ -95,7 +105,7 @@ public sealed class StreamJob
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task RewindAsync(DateTimeOffset time, CancellationToken cancellationToken = default)
     {
-        if (!await Grain.RewindAsync(time.UtcTicks, cancellationToken).ConfigureAwait(false))
+        if (!await Grain.RewindAsync(time.UtcTicks, Seen, cancellationToken).ConfigureAwait(false))
             throw NotFound();
     }
 
@@ -110,7 +120,7 @@ public sealed class StreamJob
         if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).State == StreamState.Running)
             throw new InvalidOperationException($"The stream {Name} is running. Stop it first.");
 
-        await Grain.ForgetAsync(cancellationToken).ConfigureAwait(false);
+        await Grain.ForgetAsync(Seen, cancellationToken).ConfigureAwait(false);
         await _grains.GetGrain<IStreamIndexGrain>(0).RemoveAsync(Name, cancellationToken).ConfigureAwait(false);
     }
 

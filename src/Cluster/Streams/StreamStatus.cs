@@ -138,6 +138,10 @@ public sealed record StreamStatus
     /// <summary>Gets whether <see cref="Problem"/> is only about some of the <see cref="Copies"/>, while the others continue.</summary>
     [Id(43)]
     public bool IsProblemOfCopies { get; init; }
+
+    /// <summary>Gets a tag of the pipeline, whether it is stopped, and <see cref="HeldAt"/>, for <see cref="StreamJob.IfMatch"/>.</summary>
+    [Id(44)]
+    public string? ETag { get; init; }
 }
 
 /// <summary>The role of an operator in a stream.</summary>

@@ -8,8 +8,9 @@ namespace Cluster.Shared;
 /// <param name="IsSemaphore">Whether it is a semaphore. A lock and a semaphore with the same name are independent.</param>
 /// <param name="Holders">One exclusive holder, or the readers, or the permit holders.</param>
 /// <param name="Waiters">The waiters, in queue order.</param>
+/// <param name="ETag">A tag of the holders. A break that names it is refused once they have changed.</param>
 internal sealed record LockInUse(
-    string Name, bool IsSemaphore, IReadOnlyList<LockInUse.Holder> Holders, IReadOnlyList<LockInUse.Waiter> Waiters)
+    string Name, bool IsSemaphore, IReadOnlyList<LockInUse.Holder> Holders, IReadOnlyList<LockInUse.Waiter> Waiters, string ETag)
 {
     public static LockInUse From(LockStatus status) => new(
         status.Name,
@@ -18,7 +19,8 @@ internal sealed record LockInUse(
             .. status.Holders.Select(h =>
                 new Holder(h.Client, h.Mode, h.Permits, Token(h.FencingToken), h.HeldFor.TotalSeconds, h.LeaseLeft.TotalSeconds, h.Owner)),
         ],
-        [.. status.Waiters.Select(w => new Waiter(w.Client, w.Mode, w.Permits, w.Position, w.WaitingFor.TotalSeconds, w.Owner))]);
+        [.. status.Waiters.Select(w => new Waiter(w.Client, w.Mode, w.Permits, w.Position, w.WaitingFor.TotalSeconds, w.Owner))],
+        status.ETag);
 
     /// <summary>Tokens are strings, because most JSON parsers round numbers with more than 53 bits.</summary>
     public static string Token(long token) => token.ToString(CultureInfo.InvariantCulture);

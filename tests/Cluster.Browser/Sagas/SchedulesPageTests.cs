@@ -22,12 +22,15 @@ public sealed class SchedulesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(card).ToContainTextAsync("-02-29 01:00:00 UTC");
 
         await card.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
-        await card.GetByRole(AriaRole.Button, new() { Name = "Run now" }).ClickAsync();
-
         await Expect(card.GetByRole(AriaRole.Button, new() { Name = "Resume" })).ToBeVisibleAsync();
+
+        // The slow double click gives the page time to show the first run, so the second click would name a current state.
+        await card.GetByRole(AriaRole.Button, new() { Name = "Run now" }).DblClickAsync(new() { Delay = 400 });
+
         await Expect(card.Locator("tbody")).ToContainTextAsync("Failed");
         await Expect(card.Locator("tbody")).ToContainTextAsync("no_orders");
         await Expect(card).ToContainTextAsync("'<b>old</b>'");
+        Assert.Single((await schedules.ListAsync(Cancel)).Single(one => one.Definition.Name == "leap-day").Runs);
         await tab.ShootBothWidthsAsync("schedules");
         await schedules.DeleteAsync("leap-day", Cancel);
     }

@@ -261,6 +261,36 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
             Assert.True(held.IsHeld);
     }
 
+    [Fact]
+    public async Task Break_ConfirmedAfterTheHolderChanged_LeavesTheNewHolder()
+    {
+        var shown = await cluster.NewClient().AcquireAsync("passed-on", Token);
+        LockHandle? next = null;
+        var error = new StringWriter();
+        var input = new SlowAnswer(async () =>
+        {
+            await shown.DisposeAsync();
+            next = await cluster.NewClient().AcquireAsync("passed-on", Token);
+        });
+        var terminal = new Terminal
+        {
+            Output = new StringWriter(),
+            Error = error,
+            Input = input,
+            IsInputInteractive = true,
+            WorkingDirectory = _appHost.Folder,
+        };
+
+        var exitCode = await new CommandLine(terminal) { ConnectAsync = ConnectAsync }
+            .RunAsync(["lock", "break", "passed-on", "--reason", "a test"], Token);
+
+        await using var held = next!;
+        Assert.Equal(ExitCode.Failed, exitCode);
+        Assert.Contains("The lock passed-on has changed", error.ToString());
+        Assert.DoesNotContain(await cluster.NewClient().BreaksAsync(Token), broken => broken.Name == "passed-on");
+        Assert.True(held.IsHeld);
+    }
+
     [LongFact]
     public async Task Break_WhenNotInteractive_NeedsYes()
     {
@@ -309,4 +339,14 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
 
     private Task<ClusterConnection> ConnectAsync(ClusterLocation location, TextWriter? log, CancellationToken cancellationToken) =>
         Task.FromResult(new ClusterConnection(new ClusterClient(cluster.Cluster.Client, cluster.NewClient().Session)));
+
+    /// <summary>An operator who says yes after something else has happened.</summary>
+    private sealed class SlowAnswer(Func<Task> meanwhile) : TextReader
+    {
+        public override string ReadLine()
+        {
+            Task.Run(meanwhile).GetAwaiter().GetResult();
+            return "y";
+        }
+    }
 }

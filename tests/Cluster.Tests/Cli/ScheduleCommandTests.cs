@@ -19,7 +19,11 @@ public sealed class ScheduleCommandTests
 
         Assert.Matches(@"leap +0 9 29 2 \* +Asia/Tokyo +\d+-02-29 00:00:00 +- +DELETE FROM \[red\]", (await RunAsync("list")).Output);
         Assert.Equal("Paused leap.", (await RunAsync("pause", "leap")).Output.Trim());
-        var run = (await RunAsync("trigger", "leap", "--json")).Document.GetProperty("run").GetString();
+        var seen = (await RunAsync("list", "--json")).Document[0].GetProperty("eTag").GetString()!;
+        var both = await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => RunAsync("trigger", "leap", "--json", "--if-match", seen)));
+        var run = Assert.Single(both, one => one.ExitCode == ExitCode.Ok).Document.GetProperty("run").GetString();
+        Assert.Contains("The schedule leap has changed", (await RunAsync("delete", "leap", "--if-match", seen)).Error);
+        Assert.Equal(ExitCode.Failed, (await RunAsync("resume", "leap", "--if-match", "")).ExitCode);
         var shown = await Eventually.GivesAsync(
             () => RunAsync("list", "leap"), list => list.Output.Contains($"{run}  failed", StringComparison.Ordinal));
         Assert.Contains("paused", shown.Output, StringComparison.Ordinal);

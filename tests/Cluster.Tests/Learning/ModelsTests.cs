@@ -92,7 +92,12 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         Assert.Equal(["DecisionTreeClassifier", "LinearRegression"], second.Versions.Select(version => version.Kind));
         Assert.Equal((null, 2), Answer(await Cluster.Models.PredictAsync("flowers", row, Token)));
 
-        await Cluster.Models.UseVersionAsync("flowers", 1, Token);
+        var asSeen = Cluster.Models.IfMatch(second.ETag);
+        await asSeen.UseVersionAsync("flowers", 1, Token);
+        await Assert.ThrowsAsync<StateChangedException>(() => asSeen.UseVersionAsync("flowers", 2, Token));
+        await Assert.ThrowsAsync<StateChangedException>(() => asSeen.DeleteAsync("flowers", Token));
+        await Assert.ThrowsAsync<StateChangedException>(
+            () => Cluster.Models.IfMatch("none").PublishAsync("flowers", new byte[1], null, Token));
         Assert.Equal(("0", 1), Answer(await Cluster.Models.PredictAsync("flowers", row, Token)));
         Assert.Contains(
             "no version 3",

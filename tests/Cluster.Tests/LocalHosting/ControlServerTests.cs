@@ -9,6 +9,8 @@ namespace Cluster.Tests.LocalHosting;
 
 public sealed class ControlServerTests
 {
+    private const string HasChanged = " has changed since you saw it, so nothing was done. Check its present state, and decide again.";
+
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [LongTheory]
@@ -37,6 +39,9 @@ public sealed class ControlServerTests
     [InlineData("PUT", "dashboard/replicas", "{\"count\": 2}", 400, "'dashboard' has no replicas. These groups have: silo.")]
     [InlineData(
         "PUT", "other/replicas", "{\"count\": 2}", 404, "There is no resource 'other'. There are: redis, pg, grains, silo-1, dashboard.")]
+    [InlineData("POST", "silo-1/stop?ifMatch=1", null, 412, "The resource silo-1" + HasChanged)]
+    [InlineData("PUT", "silo/replicas?ifMatch=none,none", "{\"count\": 2}", 412, "The resource silo" + HasChanged)]
+    [InlineData("PUT", "silo/replicas?ifMatch=none", "{\"count\": 0}", 400, "'silo' cannot have 0 replicas. Use 1 to 32.")]
     [InlineData("DELETE", "silo", null, 404, "The control API has no DELETE /api/resources/silo.")]
     public async Task Request_ThatIsWrong_GetsAProblemThatSaysWhatIsRight(
         string method, string path, string? body, int status, string detail)

@@ -267,6 +267,25 @@ public sealed partial class SagaTests
 
     private Task<SagaHandle> StartWaitingAsync(Waits waits) => Sagas.StartAsync("waiting", New().Id, waits, Token);
 
+    [Fact]
+    public async Task Action_ThatNamesAnEarlierState_IsRefused()
+    {
+        var (id, script) = New();
+        script.On("pivot", _ => throw new SagaStepRefusedException("No money."))
+            .On("undo two", _ => throw new InvalidOperationException("hotel closed"));
+        var saga = await Sagas.StartAsync("scripted", id, new Play { Script = id }, Token);
+        var seen = await Eventually.GivesAsync(() => saga.GetStatusAsync(Token), status => status.NeedsAttention);
+        var asSeen = saga.IfMatch(seen.ETag);
+
+        await asSeen.RetryAsync("first", cancellationToken: Token);
+
+        await Assert.ThrowsAsync<StateChangedException>(() => asSeen.SkipAsync("two", "second", cancellationToken: Token));
+        await Assert.ThrowsAsync<StateChangedException>(() => asSeen.TerminateAsync("third", cancellationToken: Token));
+        await saga.IfMatch((await saga.GetStatusAsync(Token)).ETag).SkipAsync("two", "fourth", cancellationToken: Token);
+        Assert.Equal(["first", "fourth"], (await saga.WaitAsync(Token)).Interventions.Select(done => done.Reason));
+        await Assert.ThrowsAsync<StateChangedException>(() => asSeen.PurgeAsync(Token));
+    }
+
     private ISagaGrain Grain(SagaHandle saga) => cluster.Client.Grains.GetGrain<ISagaGrain>(saga.Id);
 
     private Register<SagaRecord> Record(SagaHandle saga) =>

@@ -44,6 +44,22 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task PutAndDelete_ThatNameAnEarlierVersion_AreRefused()
+    {
+        const string path = "store://main/seen";
+        Task<FileEntry> PutAsync(string seen, int length) =>
+            _files.IfMatch(seen).PutAsync(new MemoryStream(new byte[length]), path, null, Cancel);
+        var first = await PutAsync("none", 1);
+        var second = await PutAsync(first.ETag, 2);
+
+        await Assert.ThrowsAsync<StateChangedException>(() => PutAsync("none", 3));
+        await Assert.ThrowsAsync<StateChangedException>(() => PutAsync(first.ETag, Piece));
+        await Assert.ThrowsAsync<StateChangedException>(() => _files.IfMatch(first.ETag).DeleteAsync(path, Cancel));
+
+        Assert.True(await _files.IfMatch(second.ETag).DeleteAsync(path, Cancel));
+    }
+
+    [Fact]
     public async Task Open_AfterSeeks_ReadsAcrossPieces()
     {
         var content = RandomNumberGenerator.GetBytes(Piece + 10);

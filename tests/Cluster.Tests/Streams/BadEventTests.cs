@@ -55,17 +55,21 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
 
         var held = await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.HeldAt is not null);
         Assert.Contains("""The event: {"shop":"a","pri""", held.Problem, StringComparison.Ordinal);
-        Assert.Equal(held.HeldAt, await stream.SkipAsync(Ended));
+        Assert.Equal(held.HeldAt, await stream.IfMatch(held.ETag).SkipAsync(Ended));
 
         var failed = await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.State == StreamState.Failed);
         Assert.Contains("""The event: {"Shop":"b","Price":0""", failed.Problem, StringComparison.Ordinal);
-        await stream.SkipAsync(Ended);
+        await Assert.ThrowsAsync<StateChangedException>(() => stream.IfMatch(held.ETag).SkipAsync(Ended));
+        await stream.IfMatch(failed.ETag).SkipAsync(Ended);
 
         var status = await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.Events == 5);
         Assert.Equal((2, null, null), (status.SetAside, status.Problem, status.HeldAt));
         await cluster.ShowsAsync("skipped", new Takings("a", 1 + 4), new Takings("b", 1 + 1));
         await Assert.ThrowsAsync<InvalidOperationException>(() => stream.SkipAsync(Ended));
-        await stream.StopAsync(Ended);
+        await Assert.ThrowsAsync<StateChangedException>(() => stream.IfMatch(failed.ETag).StopAsync(Ended));
+        await Assert.ThrowsAsync<StateChangedException>(() => stream.IfMatch(failed.ETag).RewindAsync(DateTimeOffset.UnixEpoch, Ended));
+        await stream.IfMatch(status.ETag).StopAsync(Ended);
+        await Assert.ThrowsAsync<StateChangedException>(() => stream.IfMatch(status.ETag).ForgetAsync(Ended));
     }
 
     [LongFact]

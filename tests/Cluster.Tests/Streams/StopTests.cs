@@ -25,7 +25,7 @@ public sealed class StopTests(StreamSilos silos)
         await Called.Task.WaitAsync(Token);
         var grain = silos.Silos[0].Services.GetRequiredService<IGrainFactory>().GetGrain<IStreamGrain>(stream.Name);
 
-        var stopped = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => grain.StopAsync(Token)));
+        var stopped = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => grain.StopAsync(null, Token)));
         Result.SetResult("last");
         await stream.StopAsync(Token);
 

@@ -128,6 +128,7 @@ internal static class LockEndpoints
     private static async Task<Results<Ok<BrokenLock>, ProblemHttpResult>> BreakAsync(
         [Description(NameIs)] string name,
         BreakLock request,
+        IfMatch ifMatch,
         HttpContext context,
         ClusterConnection cluster,
         LockWatch watch,
@@ -139,7 +140,7 @@ internal static class LockEndpoints
 
         name = context.NameAfter(Path, name);
         var by = AccessUsers.NameOf(context.User, request.By, $"HTTP API, {context.Connection.RemoteIpAddress}");
-        var broken = await cluster.Client.Locks.BreakAsync(name, request.Reason, by, semaphore, cancellationToken);
+        var broken = await cluster.Client.Locks.IfMatch(ifMatch.ETag).BreakAsync(name, request.Reason, by, semaphore, cancellationToken);
         watch.Refresh();
         return broken is not null
             ? TypedResults.Ok(BrokenLock.From(broken))

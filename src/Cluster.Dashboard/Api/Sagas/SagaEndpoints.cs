@@ -104,20 +104,20 @@ internal static class SagaEndpoints
         new(cluster.Client.Sagas.Get(id).WatchAsync(cancellationToken));
 
     private static async Task<NoContent> RetryAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        [Description("The saga.")] string id, MendSaga request, IfMatch ifMatch, HttpContext context, ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        await cluster.Client.Sagas.Get(id)
+        await cluster.Client.Sagas.Get(id).IfMatch(ifMatch.ETag)
             .RetryAsync(request.Reason, request.Step, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<NoContent> SkipAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        [Description("The saga.")] string id, MendSaga request, IfMatch ifMatch, HttpContext context, ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
         var step = request.Step ?? throw new ArgumentException("step is missing: it names the step to skip.");
-        await cluster.Client.Sagas.Get(id)
+        await cluster.Client.Sagas.Get(id).IfMatch(ifMatch.ETag)
             .SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }
@@ -125,19 +125,21 @@ internal static class SagaEndpoints
     private static async Task<NoContent> SignalAsync(
         [Description("The saga.")] string id,
         SignalSaga request,
+        IfMatch ifMatch,
         HttpContext context,
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
         var payload = request.Payload.ValueKind == JsonValueKind.Undefined ? "null" : request.Payload.GetRawText();
         var by = AccessUsers.NameOf(context.User, request.By, DefaultUser);
-        await cluster.Client.Sagas.Get(id).SignalFromJsonAsync(request.Name, payload, by, cancellationToken);
+        await cluster.Client.Sagas.Get(id).IfMatch(ifMatch.ETag).SignalFromJsonAsync(request.Name, payload, by, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<Ok<SagaStatus>> TerminateAsync(
         [Description("The saga.")] string id,
         MendSaga request,
+        IfMatch ifMatch,
         HttpContext context,
         ClusterConnection cluster,
         CancellationToken cancellationToken)
@@ -145,16 +147,16 @@ internal static class SagaEndpoints
         if (request.Step is not null)
             throw new ArgumentException("terminate ends the whole saga and takes no step. To end one step, skip it.");
 
-        var saga = cluster.Client.Sagas.Get(id);
+        var saga = cluster.Client.Sagas.Get(id).IfMatch(ifMatch.ETag);
         await saga.TerminateAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.Ok(await saga.GetStatusAsync(cancellationToken));
     }
 
     private static async Task<NoContent> CancelAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        [Description("The saga.")] string id, MendSaga request, IfMatch ifMatch, HttpContext context, ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        await cluster.Client.Sagas.Get(id)
+        await cluster.Client.Sagas.Get(id).IfMatch(ifMatch.ETag)
             .CancelAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }

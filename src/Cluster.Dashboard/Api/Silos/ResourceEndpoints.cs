@@ -40,32 +40,33 @@ internal static class ResourceEndpoints
         new(Control(engine).GetLogsAsync(name, tail, follow, cancellationToken));
 
     private static async Task<NoContent> StartAsync(
-        [Description("The resource.")] string name, LocalEngine engine, CancellationToken cancellationToken)
+        [Description("The resource.")] string name, IfMatch ifMatch, LocalEngine engine, CancellationToken cancellationToken)
     {
-        await Control(engine).StartAsync(name, cancellationToken);
+        await Control(engine).ActAsync(name, "start", ifMatch.ETag, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<NoContent> StopAsync(
-        [Description("The resource.")] string name, LocalEngine engine, CancellationToken cancellationToken)
+        [Description("The resource.")] string name, IfMatch ifMatch, LocalEngine engine, CancellationToken cancellationToken)
     {
-        await Control(engine).StopAsync(name, cancellationToken);
+        await Control(engine).ActAsync(name, "stop", ifMatch.ETag, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<NoContent> RestartAsync(
-        [Description("The resource.")] string name, LocalEngine engine, CancellationToken cancellationToken)
+        [Description("The resource.")] string name, IfMatch ifMatch, LocalEngine engine, CancellationToken cancellationToken)
     {
-        await Control(engine).RestartAsync(name, cancellationToken);
+        await Control(engine).ActAsync(name, "restart", ifMatch.ETag, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<Accepted<IReadOnlyList<ResourceStatus>>> ScaleAsync(
         [Description("The group, such as silo.")] string group,
         ReplicaCount replicas,
+        IfMatch ifMatch,
         LocalEngine engine,
         CancellationToken cancellationToken) =>
-        TypedResults.Accepted((string?)null, await Control(engine).ScaleAsync(group, replicas.Count, cancellationToken));
+        TypedResults.Accepted((string?)null, await Control(engine).ScaleAsync(group, replicas.Count, ifMatch.ETag, cancellationToken));
 
     private static ControlClient Control(LocalEngine engine) => engine.Control ?? throw new NotManagedHereException();
 }

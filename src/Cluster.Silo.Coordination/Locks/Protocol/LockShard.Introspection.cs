@@ -30,6 +30,10 @@ internal sealed partial class LockShard
         return holder is not null || _awaited == 0;
     }
 
+    /// <summary>Returns the status of a lock, or null if it has no holder.</summary>
+    public LockStatus? DescribeHeld(LockKey key, TimeSpan now) =>
+        _queues.TryGetValue(key, out var queue) && queue.Holders.Count > 0 ? Describe(queue, now) : null;
+
     /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     public LockList Find(LockFilter filter, int limit, TimeSpan now)
     {

@@ -22,10 +22,11 @@ internal sealed partial class SagaGrain
     private DateTimeOffset? SleepsUntil =>
         _driver is { IsIdle: true, IsPaused: false, Desired.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
 
-    public Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken) => DecideAsync(
+    public Task SignalAsync(SagaSignal signal, string? ifMatch, CancellationToken cancellationToken) => DecideAsync(
         record =>
         {
             var step = StepFor(record, signal);
+            ThrowIfChanged(record.Steps[step].Signal is null ? ifMatch : null, record);
             var accepted = signal with { At = Now };
 
             // After the saga has ended, only a duplicate signal succeeds.
@@ -38,8 +39,25 @@ internal sealed partial class SagaGrain
     public async Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken)
     {
         await DecideAsync(
-            record => _driver is { } driver ? driver.Terminate(order.By, order.Reason, Now) : record.EndedText, cancellationToken);
+            record =>
+            {
+                ThrowIfChanged(record.State == SagaState.Terminated ? null : order.IfMatch, record);
+                return _driver is { } driver ? driver.Terminate(order.By, order.Reason, Now) : record.EndedText;
+            },
+            cancellationToken);
         logger.Intervened(Id, nameof(SagaAction.Terminate), null, order.By, order.Reason);
+    }
+
+    private static string ETagOf(SagaRecord record) => ETags.Of(
+    [
+        record.Incarnation, record.State, record.Interventions is [.., var last] ? last.At.UtcTicks : 0, record.Interventions.Count,
+        .. record.Steps.Select(step => step.State),
+    ]);
+
+    private void ThrowIfChanged(string? ifMatch, SagaRecord record)
+    {
+        if (ifMatch is not null)
+            ETags.Check(ifMatch, ETagOf(record), $"saga {Id}");
     }
 
     /// <summary>

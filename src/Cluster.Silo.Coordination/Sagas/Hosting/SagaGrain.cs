@@ -155,6 +155,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         var driver = _driver
             ?? throw new SagaInterventionException(
                 $"The saga {Id} is being taken over by another silo. Nothing was changed; try again.");
+        ThrowIfChanged(order.IfMatch, driver.Desired);
         var error = order.Action switch
         {
             SagaAction.Retry => driver.Retry(order.Step, order.By, order.Reason, Now),
@@ -378,6 +379,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         {
             Serialized = record.Data,
             Revision = Revision,
+            ETag = ETagOf(record),
         };
     }
 

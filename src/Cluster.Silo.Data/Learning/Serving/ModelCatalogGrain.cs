@@ -37,7 +37,7 @@ internal sealed partial class ModelCatalogGrain(
             await DeleteFilesAsync([.. abandoned.Select(file => file.File)], cancellationToken);
     }
 
-    public async Task<PublishedModel> PublishAsync(string name, ModelUpload upload, CancellationToken cancellationToken)
+    public async Task<PublishedModel> PublishAsync(string name, ModelUpload upload, string? ifMatch, CancellationToken cancellationToken)
     {
         // A retry of a call that has already succeeded.
         if (_catalog.Find(name) is { } known && known.Versions.Any(version => version.File.Id == upload.Id))
@@ -46,9 +46,10 @@ internal sealed partial class ModelCatalogGrain(
         ModelDescription description;
         try
         {
+            _catalog.ThrowIfChanged(name, ifMatch);
             description = await GrainFactory.GetGrain<IModelServerGrain>(name).CheckAsync(upload, cancellationToken);
         }
-        catch (LearningFailedException)
+        catch (Exception e) when (e is LearningFailedException or StateChangedException)
         {
             await DeleteFilesAsync([upload], cancellationToken);
             throw;
@@ -58,6 +59,7 @@ internal sealed partial class ModelCatalogGrain(
         await ChangeAsync(
             catalog =>
             {
+                catalog.ThrowIfChanged(name, ifMatch);
                 var model = catalog.Find(name) ?? new CatalogModel(name, 0, 0, []);
                 var number = model.LastNumber + 1;
                 var version = new CatalogVersion(number, description.Kind, time.GetUtcNow(), upload, origin);
@@ -82,24 +84,34 @@ internal sealed partial class ModelCatalogGrain(
     public Task<ModelUpload> FindFileAsync(string name, int version, CancellationToken cancellationToken) =>
         Task.FromResult(_catalog.Get(name).Get(version).File);
 
-    public async Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken)
+    public async Task<PublishedModel> UseVersionAsync(string name, int version, string? ifMatch, CancellationToken cancellationToken)
     {
         await ChangeAsync(
-            catalog => catalog.With(catalog.Get(name) with { Current = catalog.Get(name).Get(version).Number }), cancellationToken);
+            catalog =>
+            {
+                // A client repeats a call whose reply is late. The repetition changes nothing, and must succeed.
+                var model = catalog.Get(name);
+                catalog.ThrowIfChanged(name, model.Current == version ? null : ifMatch);
+                return catalog.With(model with { Current = model.Get(version).Number });
+            },
+            cancellationToken);
         return _catalog.Get(name).ToPublished();
     }
 
-    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    public async Task DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken)
     {
         if (_catalog.Find(name) is not { } model)
             return;
         // Mark the files as unpublished first, so that they are deleted later if this silo fails.
         await ChangeAsync(
-            catalog => catalog with
+            catalog =>
             {
-                Models = [.. catalog.Models.Where(other => other.Name != name)],
-                Unpublished =
-                    [.. catalog.Unpublished, .. model.Versions.Select(version => new UnpublishedFile(version.File, version.Published))],
+                catalog.ThrowIfChanged(name, catalog.Find(name) is null ? null : ifMatch);
+                return catalog with
+                {
+                    Models = [.. catalog.Models.Where(other => other.Name != name)],
+                    Unpublished = [.. catalog.Unpublished, .. model.Versions.Select(one => new UnpublishedFile(one.File, one.Published))],
+                };
             },
             cancellationToken);
         await DeleteFilesAsync([.. model.Versions.Select(version => version.File)], cancellationToken);
@@ -184,6 +196,8 @@ internal sealed record CatalogRecord
     public CatalogModel Get(string name) => Find(name) ?? throw new ModelNotFoundException(
         $"There is no model '{name}'. "
         + $"{(Models.Count == 0 ? "None is published yet." : $"The models are {string.Join(", ", Models.Select(model => model.Name))}.")}");
+
+    public void ThrowIfChanged(string name, string? ifMatch) => ETags.Check(ifMatch, Find(name)?.ToPublished().ETag, $"model {name}");
 
     public CatalogRecord With(CatalogModel changed) =>
         this with

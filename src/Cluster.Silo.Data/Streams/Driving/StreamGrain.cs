@@ -40,6 +40,8 @@ internal sealed class StreamGrain(
 
     private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
 
+    private StreamStatus? Status => Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null;
+
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _storage = new StreamStorage(this.GetGrainId(), services.Storage, services.Time, services.Logger);
@@ -100,22 +102,23 @@ internal sealed class StreamGrain(
         if (_stream is null)
             this.DeactivateSoon(() => _stream is null && _changing.CurrentCount > 0);
 
-        return Task.FromResult(Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null);
+        return Task.FromResult(Status);
     }
 
-    public async Task<bool> StopAsync(CancellationToken cancellationToken)
+    public async Task<bool> StopAsync(string? ifMatch, CancellationToken cancellationToken)
     {
         var timeout = StartStopTimeout();
-        await ChangeAsync(() => TryStopAsync(timeout), cancellationToken);
+        await ChangeAsync(() => IsRunning ? IfMatchAsync(ifMatch, () => TryStopAsync(timeout)) : Task.CompletedTask, cancellationToken);
         return !IsRunning;
     }
 
-    public async Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken)
+    public async Task<DeadLetter?> SkipAsync(string? ifMatch, CancellationToken cancellationToken)
     {
         DeadLetter? letter = null;
         await ChangeAsync(
             async () =>
             {
+                ThrowIfChanged(ifMatch);
                 var driver = IsRunning ? _cluster : null;
                 if ((driver?.Held ?? Current?.Record.Held) is { } held)
                 {
@@ -132,14 +135,16 @@ internal sealed class StreamGrain(
         return letter;
     }
 
-    public async Task<bool> RewindAsync(long time, CancellationToken cancellationToken)
+    public async Task<bool> RewindAsync(long time, string? ifMatch, CancellationToken cancellationToken)
     {
         await ChangeAsync(
-            () => _stream is null ? Task.CompletedTask : AlterAsync(record => record.RewoundTo(time), IsRunning), cancellationToken);
+            () => IfMatchAsync(ifMatch, () => _stream is null ? Task.CompletedTask : AlterAsync(one => one.RewoundTo(time), IsRunning)),
+            cancellationToken);
         return _stream is not null;
     }
 
-    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(DeleteAsync, cancellationToken);
+    public Task ForgetAsync(string? ifMatch, CancellationToken cancellationToken) =>
+        ChangeAsync(() => IfMatchAsync(ifMatch, DeleteAsync), cancellationToken);
 
     public async Task<StreamPlan> CreateAsync(StreamPlan plan, CancellationToken cancellationToken)
     {
@@ -229,6 +234,18 @@ internal sealed class StreamGrain(
     {
         using var turn = await SemaphoreTurn.TakeAsync(_changing, cancellationToken);
         await change();
+    }
+
+    private Task IfMatchAsync(string? ifMatch, Func<Task> change)
+    {
+        ThrowIfChanged(ifMatch);
+        return change();
+    }
+
+    private void ThrowIfChanged(string? ifMatch)
+    {
+        if (ifMatch is not null && Status is { } status)
+            ETags.Check(ifMatch, status.ETag, $"stream {Name}");
     }
 
     private Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs) =>

@@ -56,7 +56,9 @@ internal static class StreamStatuses
             Operators = driver?.Operators ?? [],
             Views = plan.Of(PieceKind.View).Select(view => view.Name!).ToArray(),
         };
-        return MirrorStatus.Complete(status, plan, record, driver?.CopyProblems, driver?.Now);
+        status = MirrorStatus.Complete(status, plan, record, driver?.CopyProblems, driver?.Now);
+        var (isStopped, held) = (record.Phase == StreamPhase.Stopped, driver?.Held ?? record.Held);
+        return status with { ETag = ETags.Of(startedAt.UtcTicks, plan.Revision, isStopped, held?.Id ?? status.HeldAt?.Place) };
     }
 
     /// <summary>Returns warnings about lost events and doubtful predictions that the user may not expect.</summary>

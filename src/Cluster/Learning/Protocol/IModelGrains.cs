@@ -13,7 +13,7 @@ internal interface IModelCatalogGrain : IGrainWithIntegerKey
 
     /// <summary>Publishes a completed upload as the next version of a model.</summary>
     [Alias("Publish"), Idempotent, ResponseTimeout("00:03:00")]
-    Task<PublishedModel> PublishAsync(string name, ModelUpload upload, CancellationToken cancellationToken);
+    Task<PublishedModel> PublishAsync(string name, ModelUpload upload, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("List"), Idempotent, AlwaysInterleave]
     Task<IReadOnlyList<PublishedModel>> ListAsync(CancellationToken cancellationToken);
@@ -28,10 +28,10 @@ internal interface IModelCatalogGrain : IGrainWithIntegerKey
     Task<ModelUpload> FindFileAsync(string name, int version, CancellationToken cancellationToken);
 
     [Alias("UseVersion"), Idempotent]
-    Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken);
+    Task<PublishedModel> UseVersionAsync(string name, int version, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("Delete"), Idempotent]
-    Task DeleteAsync(string name, CancellationToken cancellationToken);
+    Task DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken);
 }
 
 /// <summary>Stores a piece of a model's file.</summary>

@@ -10,4 +10,8 @@ public sealed record LockStatus(
     [property: Id(0)] string Name,
     [property: Id(1)] bool IsSemaphore,
     [property: Id(2)] IReadOnlyList<LockHolderStatus> Holders,
-    [property: Id(3)] IReadOnlyList<LockWaiterStatus> Waiters);
+    [property: Id(3)] IReadOnlyList<LockWaiterStatus> Waiters)
+{
+    /// <summary>Gets a tag of the holders, for <see cref="ClusterLocks.IfMatch"/>.</summary>
+    public string ETag => ETags.Of([Name, IsSemaphore, .. Holders.Select(holder => holder.FencingToken).Order()]);
+}

@@ -50,6 +50,13 @@ public sealed partial class ClusterSagas
         SagaFilter filter, Func<SagaHandle, CancellationToken, Task> intervene, CancellationToken cancellationToken)
     {
         var ids = await FindUnfinishedAsync(filter, cancellationToken).ConfigureAwait(false);
+        return await InterveneAsync(ids, filter, intervene, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Acts on those of the given sagas that still match the filter.</summary>
+    internal async Task<SagaBulkResult> InterveneAsync(
+        List<string> ids, SagaFilter filter, Func<SagaHandle, CancellationToken, Task> intervene, CancellationToken cancellationToken)
+    {
         var (refused, unknown) = (new ConcurrentDictionary<string, string>(), new ConcurrentDictionary<string, string>());
         var options = new ParallelOptions { MaxDegreeOfParallelism = BulkParallelism, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(ids, options, async (id, token) =>
@@ -79,7 +86,7 @@ public sealed partial class ClusterSagas
             throw new ArgumentException("The filter or its search text is empty. Select sagas by ID, kind, state or start time.");
     }
 
-    private async Task<List<string>> FindUnfinishedAsync(SagaFilter filter, CancellationToken cancellationToken)
+    internal async Task<List<string>> FindUnfinishedAsync(SagaFilter filter, CancellationToken cancellationToken)
     {
         CheckSelects(filter);
 

@@ -38,7 +38,7 @@ internal interface ISagaGrain : IGrainWithStringKey
     /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
     /// <exception cref="SagaInterventionException">The saga no longer accepts the signal.</exception>
     [Alias("Signal"), Idempotent]
-    Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken);
+    Task SignalAsync(SagaSignal signal, string? ifMatch, CancellationToken cancellationToken);
 
     /// <summary>Ends the saga without compensation, whether or not the silo has its code; returns when that is durable.</summary>
     /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
@@ -88,7 +88,11 @@ internal sealed record ChildReport(
 /// <summary>An operator's request.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaOrder")]
 internal sealed record SagaOrder(
-    [property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason);
+    [property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason)
+{
+    [Id(4)]
+    public string? IfMatch { get; init; }
+}
 
 internal enum SagaAction
 {

@@ -90,7 +90,7 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
         await ExecuteAsync("ALTER ROLE mover NOLOGIN");
         var error = await Assert.ThrowsAsync<ClusterException>(() => stream.ForgetAsync(Ended));
         var grain = Services.GetRequiredService<IGrainFactory>().GetGrain<IStreamGrain>("moved");
-        Assert.Equal(error.Message, (await Assert.ThrowsAsync<ClusterException>(() => grain.ForgetAsync(Ended))).Message);
+        Assert.Equal(error.Message, (await Assert.ThrowsAsync<ClusterException>(() => grain.ForgetAsync(null, Ended))).Message);
         await ExecuteAsync(error.Message.Split("Run there: ")[1]);
         Assert.Empty(await QueryAsync(Owned));
         await Assert.ThrowsAsync<StreamNotFoundException>(() => stream.GetStatusAsync(Ended));

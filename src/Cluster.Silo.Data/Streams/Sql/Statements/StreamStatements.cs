@@ -87,10 +87,10 @@ internal sealed class StreamStatements(
                     ? $"The stream {name} is running."
                     : throw Missing(name);
             case StopStream:
-                await UntilAsync(() => grain.StopAsync(stop));
+                await UntilAsync(() => grain.StopAsync(null, stop));
                 return $"The stream {name} is stopped.";
             case SkipEvent:
-                return await grain.SkipAsync(stop) is { } letter
+                return await grain.SkipAsync(null, stop) is { } letter
                     ? $"Skipped {BadEvents.Describe(letter)}"
                     : throw new SqlFailedException($"No event blocks the stream {name}, so there is nothing to skip.");
             default:

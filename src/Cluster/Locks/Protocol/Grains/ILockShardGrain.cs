@@ -28,7 +28,7 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
 
     /// <summary>Revokes a lock from its current holders. Returns null if it is not held.</summary>
     [Alias("Break")]
-    Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason);
+    Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason, string? ifMatch);
 
     /// <summary>
     /// Returns a lock's exclusive holder, and notifies the client at the route <paramref name="watcher"/> of changes for a few seconds.
