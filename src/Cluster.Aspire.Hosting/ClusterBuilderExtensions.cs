@@ -120,7 +120,7 @@ public static class ClusterBuilderExtensions
 
     /// <summary>Adds the dashboard included in the package, with its HTTP API. When published, it requires a generated token.</summary>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="port">The dashboard's port. The default is any free port.</param>
+    /// <param name="port">The dashboard's port. By default, the same free port in each run.</param>
     /// <param name="name">The resource name.</param>
     public static IResourceBuilder<ClusterResource> WithDashboard(
         this IResourceBuilder<ClusterResource> cluster, int? port = null, [ResourceName] string name = "dashboard")
@@ -129,7 +129,7 @@ public static class ClusterBuilderExtensions
         var builder = cluster.ApplicationBuilder;
         return builder.ExecutionContext.IsPublishMode
             ? cluster.Serve(builder.AddContainer(name, "cluster-dashboard").WithHttpEndpoint(port, targetPort: 8080).WithOtlpExporter())
-            : cluster.Serve(builder.AddStockProgram(name, "Cluster.Dashboard", port));
+            : cluster.Serve(builder.AddStockProgram(name, "Cluster.Dashboard", port ?? builder.DashboardPort()));
     }
 
     /// <summary>Adds the dashboard from its project, as a resource named <c>dashboard</c>.</summary>
@@ -138,6 +138,7 @@ public static class ClusterBuilderExtensions
         where TProject : IProjectMetadata, new()
     {
         ArgumentNullException.ThrowIfNull(cluster);
+        port ??= cluster.ApplicationBuilder.DashboardPort();
         return cluster.Serve(cluster.ApplicationBuilder.AddServingProject<TProject>("dashboard", port).WithHttpHealthCheck("/health"));
     }
 

@@ -24,6 +24,10 @@ internal static class LocalPrograms
             "ASPNETCORE_URLS", $"http://localhost:{added.GetEndpoint("http").Property(EndpointProperty.TargetPort)}");
     }
 
+    /// <summary>Takes the default port of a dashboard on this machine. Returns null in publish mode.</summary>
+    public static int? DashboardPort(this IDistributedApplicationBuilder builder) =>
+        LocalRun.Of(builder) is { } run ? run.Ports.TakeFor(run.Folder.FolderPath) : null;
+
     /// <summary>Returns the path of a program that comes with the package.</summary>
     public static string StockAssembly(this IDistributedApplicationBuilder builder, string program)
     {

@@ -43,6 +43,9 @@ public sealed class ClusterClientOptions
     [Range(typeof(TimeSpan), "00:00:01", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Whether the client ignores <see cref="ConnectTimeout"/>. The dashboard has pages to serve meanwhile.</summary>
+    internal bool WaitsWithoutLimit { get; set; }
+
     /// <summary>
     /// Gets or sets how often the client refreshes its list of gateways. This limits how long the client may keep sending to a silo that
     /// has been declared dead. It is also how often the client fetches the grain types from a gateway, and how soon it tries another

@@ -53,6 +53,39 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
     }
 
     [LongFact]
+    public async Task Page_WhoseDashboardIsGoneForAnHour_LooksStale_AndContinuesWhenItIsBack()
+    {
+        await using var tab = await chromium.OpenAsync(dashboard.Url);
+        await tab.Page.Context.SetExtraHTTPHeadersAsync(
+            new Dictionary<string, string> { ["Authorization"] = $"Bearer {LoneDashboard.Token}" });
+        await tab.Page.Clock.InstallAsync();
+        await tab.GoAsync("/");
+        var (banner, health) = (tab.Page.GetByText("The dashboard is not responding."), tab.Page.Locator(".page-header .badge"));
+        var tile = tab.Page.Locator(".capability > header").First;
+        await Expect(tab.Page.Locator(".members > :not(h2)").First).ToHaveCSSAsync("filter", "grayscale(1)");
+        await Expect(tile).ToHaveCSSAsync("filter", "none");
+
+        await dashboard.StopAsync();
+        try
+        {
+            await Expect(banner).ToBeVisibleAsync();
+            await Expect(health).ToBeHiddenAsync();
+            await Expect(tile).ToHaveCSSAsync("filter", "grayscale(1)");
+            for (var minute = 0; minute < 60; minute++)
+                await tab.Page.Clock.FastForwardAsync("01:00");
+
+            await tab.ShootAsync("dashboard-gone", fullPage: false);
+        }
+        finally
+        {
+            await dashboard.StartAsync(LoneDashboard.Token);
+        }
+
+        await Expect(health).ToBeVisibleAsync();
+        await Expect(banner).ToBeHiddenAsync();
+    }
+
+    [LongFact]
     public async Task Browser_SignsInOnce_AndSeesWhatIsMissing()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url);

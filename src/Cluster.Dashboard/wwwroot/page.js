@@ -1,3 +1,25 @@
+// Blazor's own handler gives up after some minutes, and a reload without a dashboard would replace the page with the browser's error.
+const setOffline = isOffline => document.documentElement.classList.toggle('offline', isOffline);
+Blazor.start({ circuit: { reconnectionHandler: { onConnectionDown: reconnect, onConnectionUp: () => setOffline(false) } } });
+
+async function reconnect() {
+    if (document.documentElement.classList.contains('offline')) return;
+    document.getElementById('offline-since').textContent = new Date().toLocaleString();
+    setOffline(true);
+    await waitForDashboard();
+    if (await Blazor.reconnect().catch(() => false)) return setOffline(false);
+
+    // A new process does not know this page. A process that was only stopping has gone by now.
+    await waitForDashboard();
+    location.reload();
+}
+
+async function waitForDashboard() {
+    const answers = () => fetch('alive', { cache: 'no-store', signal: AbortSignal.timeout(10_000) }).then(reply => reply.ok, () => false);
+    do await new Promise(resolve => setTimeout(resolve, 1000));
+    while (!await answers());
+}
+
 // Browser functions that components call.
 window.clusterPage = {
     // Keeps a log scrolled to its end, unless the user has scrolled up.
@@ -66,9 +88,3 @@ if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {
     signOuts.postMessage('');
     localStorage.removeItem(clusterPage.sqlHistory);
 }
-
-// Reload automatically when a restarted dashboard no longer has this page's circuit.
-document.getElementById('components-reconnect-modal')?.addEventListener('components-reconnect-state-changed', event => {
-    if (event.detail.state === 'rejected') location.reload();
-    if (event.detail.state === 'failed') setTimeout(() => location.reload(), 2000);
-});

@@ -88,7 +88,7 @@ internal sealed class LocalEngine : ControlledApplication, IAsyncDisposable
     /// <exception cref="CannotStartException">The storage or a port of the dashboard is unavailable.</exception>
     public async Task PrepareAsync(Action<string> announce, CancellationToken cancellationToken)
     {
-        var port = _configuration.GetValue<int?>("port") ?? _ports.Take();
+        var port = _configuration.GetValue<int?>("port") ?? _ports.TakeFor(_folder.FolderPath);
         PortAllocator.ThrowIfTaken(port);
         if (_configuration.GetValue<int?>("sql-port") is { } sqlPort)
             PortAllocator.ThrowIfTaken(sqlPort, "sql-port");

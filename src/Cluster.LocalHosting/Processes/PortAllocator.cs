@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace Cluster.LocalHosting.Processes;
 
@@ -14,6 +16,14 @@ internal sealed class PortAllocator
 
     private readonly Lock _lock = new();
     private readonly HashSet<int> _taken = [];
+
+    /// <summary>Takes the same port for a data folder's dashboard in each run, if it is free, so that open pages find it again.</summary>
+    public int TakeFor(string folder)
+    {
+        var port = First + (BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(folder))) % (Last - First + 1));
+        lock (_lock)
+            return IsFree(port) && _taken.Add(port) ? port : Take();
+    }
 
     public int Take()
     {

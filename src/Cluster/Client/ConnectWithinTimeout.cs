@@ -28,10 +28,11 @@ internal sealed partial class ConnectWithinTimeout(
         if (_firstFailure is not { } first)
         {
             _firstFailure = first = time.GetTimestamp();
-            LogWaiting(logger, _clusterId, clustering.Source, options.Value.ConnectTimeout, exception.Message);
+            var limit = options.Value.WaitsWithoutLimit ? "without a limit" : $"up to {options.Value.ConnectTimeout}";
+            LogWaiting(logger, _clusterId, clustering.Source, limit, exception.Message);
         }
 
-        if (time.GetElapsedTime(first) >= options.Value.ConnectTimeout)
+        if (!options.Value.WaitsWithoutLimit && time.GetElapsedTime(first) >= options.Value.ConnectTimeout)
         {
             if ((tls?.Refusal ?? tls?.Stall) is { } refusal)
             {
@@ -54,6 +55,6 @@ internal sealed partial class ConnectWithinTimeout(
     }
 
     [LoggerMessage(
-        Level = LogLevel.Information, Message = "Waiting up to {Timeout} for cluster '{ClusterId}' (named by {Source}): {Reason}")]
-    private static partial void LogWaiting(ILogger logger, string clusterId, string source, TimeSpan timeout, string reason);
+        Level = LogLevel.Information, Message = "Waiting {Limit} for cluster '{ClusterId}' (named by {Source}): {Reason}")]
+    private static partial void LogWaiting(ILogger logger, string clusterId, string source, string limit, string reason);
 }

@@ -32,9 +32,7 @@ public sealed class LoneDashboard : IAsyncLifetime
     /// <summary>Starts or restarts the dashboard, keeping its address and cookie keys. Pass null to configure no tokens.</summary>
     public async ValueTask StartAsync(string? token)
     {
-        if (_dashboard is not null)
-            await _dashboard.DisposeAsync();
-
+        await StopAsync();
         var variables = new Dictionary<string, string>(Variables)
         {
             ["ASPNETCORE_URLS"] = Url,
@@ -65,11 +63,17 @@ public sealed class LoneDashboard : IAsyncLifetime
             "the dashboard to listen");
     }
 
-    public async ValueTask DisposeAsync()
+    public async ValueTask StopAsync()
     {
         if (_dashboard is not null)
             await _dashboard.DisposeAsync();
 
+        _dashboard = null;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
         Http.Dispose();
         _folder.Delete(recursive: true);
     }

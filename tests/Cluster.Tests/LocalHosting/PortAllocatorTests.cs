@@ -7,6 +7,17 @@ namespace Cluster.Tests.LocalHosting;
 public sealed class PortAllocatorTests
 {
     [Fact]
+    public void TakeFor_InTheNextRun_GivesTheSamePort()
+    {
+        // Another program may use the port of one folder, but not those of most.
+        var folders = Enumerable.Range(0, 20).Select(number => $"/data/{number}").ToList();
+        var (first, second) = (new PortAllocator(), new PortAllocator());
+
+        Assert.InRange(folders.Count(folder => first.TakeFor(folder) == second.TakeFor(folder)), 11, 20);
+        Assert.Equal(3, Enumerable.Range(0, 3).Select(_ => first.TakeFor("/data/again")).Distinct().Count());
+    }
+
+    [Fact]
     public void Take_ManyTimes_GivesNoPortTwice()
     {
         var allocator = new PortAllocator();
