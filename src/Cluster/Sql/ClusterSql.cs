@@ -118,6 +118,7 @@ public sealed class ClusterSql
     /// <exception cref="OutcomeUnknownException">The commit was interrupted or canceled, and may have taken effect.</exception>
     public async Task<SqlStatementResult> ExecuteAsync(SqlQuery statement, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSql));
         ArgumentNullException.ThrowIfNull(statement);
         return (await WriteAsync(statement, StatementPurpose.Execute, null, cancellationToken).ConfigureAwait(false)).End.Result!;
     }

@@ -110,6 +110,8 @@ public sealed class JoiningCallTests(RegisterCluster cluster)
     [InlineData("client", "another ClusterClient")]
     [InlineData("write in a grain", "where the transaction was begun")]
     [InlineData("read in a grain", "where the transaction was begun")]
+    [InlineData("sql", "ClusterSql.ExecuteAsync")]
+    [InlineData("sql in a grain", "ClusterSql.ExecuteAsync")]
     public async Task Call_ThatCannotJoin_NamesTheCauseAndTheRemedy(string how, string cause)
     {
         var clerk = cluster.Client.Grains.GetGrain<IClerkGrain>(_stock.Name);
