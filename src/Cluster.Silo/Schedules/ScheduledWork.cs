@@ -20,7 +20,7 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
         ? name!
         : throw new ArgumentException($"'{name}' cannot be the name of a schedule. Use 1 to 64 letters, digits, '-', '_' or '.'.");
 
-    /// <exception cref="ArgumentException">The schedule could never run.</exception>
+    /// <exception cref="ArgumentException">The schedule could never run, or its expression is ambiguous.</exception>
     public async Task CheckAsync(ScheduleDefinition schedule, DateTimeOffset now, CancellationToken cancellationToken)
     {
         CheckName(schedule.Name);
@@ -36,6 +36,14 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
         };
         if (problem is not null)
             throw new ArgumentException($"The schedule {schedule.Name} {problem}.");
+
+        // A host sets its schedules at each start, so a stored expression must pass again.
+        if (CronDialects.FindAmbiguity(schedule.Cron) is { } meanings
+            && (await store.UpdateAsync(schedule.Name, record => record, cancellationToken))?.Definition.Cron != schedule.Cron)
+        {
+            throw new ArgumentException($"The schedule {schedule.Name} is ambiguous: {meanings}");
+        }
+
         if (schedule.Saga is { } kind)
         {
             await cluster.Grains.GetGrain<ISagaGrain>($"{schedule.Name}@check")

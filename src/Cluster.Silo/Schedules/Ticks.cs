@@ -12,7 +12,7 @@ internal sealed class Ticks(CronExpression cron, TimeZoneInfo zone)
     {
         var zone = WindowSettings.FindZone(schedule.TimeZone) ?? throw new ArgumentException(
             $"The time zone '{schedule.TimeZone}' is unknown. Use a name such as Europe/Berlin, or install tzdata on the silos.");
-        var hasSeconds = schedule.Cron.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries).Length == 6;
+        var hasSeconds = CronDialects.FieldsOf(schedule.Cron).Length == 6;
         try
         {
             return new Ticks(CronExpression.Parse(schedule.Cron, hasSeconds ? CronFormat.IncludeSeconds : CronFormat.Standard), zone);
@@ -20,6 +20,10 @@ internal sealed class Ticks(CronExpression cron, TimeZoneInfo zone)
         catch (CronFormatException wrong)
         {
             throw new ArgumentException($"'{schedule.Cron}' is not a cron expression, such as '30 2 * * MON-FRI'. {wrong.Message}");
+        }
+        catch (MissingSeedException)
+        {
+            throw new ArgumentException($"'{schedule.Cron}' is not a cron expression: only Jenkins has H. Write a number in its place.");
         }
     }
 

@@ -47,14 +47,15 @@ public static class ClusterHostingExtensions
 
     /// <summary>
     /// Adds the registers under a prefix to the host's configuration, and reloads it when they change. With the prefix <c>config/</c>, the
-    /// register <c>config/Shop/Discount</c> is the key <c>Shop:Discount</c>. The last values stay while the cluster is unreachable.
+    /// register <c>config/Shop/Discount</c> is the key <c>Shop:Discount</c>. The last values stay while the cluster is unreachable,
+    /// and a key keeps its last good value if the host's options cannot bind or validate the new one.
     /// </summary>
     /// <remarks>
     /// The values arrive while the host starts, before the hosted services that are registered later. Read them with
     /// <c>IOptionsMonitor</c> or <c>IOptionsSnapshot</c>. For values that the program needs sooner, use <see cref="AddClusterRegisters"/>.
     /// </remarks>
     /// <param name="builder">The host's builder.</param>
-    /// <param name="prefix">The prefix of the registers' names.</param>
+    /// <param name="prefix">The prefix of the registers' names. If it ends in a letter or a digit, a slash is added.</param>
     /// <param name="optional">
     /// Whether the host starts without the values, which then follow. Otherwise its start waits for them, and fails after
     /// <see cref="ClusterClientOptions.ConnectTimeout"/>.
@@ -64,10 +65,13 @@ public static class ClusterHostingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         RequireCluster(builder.Services);
-        var registers = new RegisterConfiguration(prefix);
+        var registers = new RegisterConfiguration(prefix) { IsOptional = optional };
         builder.Configuration.Add(registers);
         builder.Services.AddSingleton<IHostedService>(provider =>
-            ActivatorUtilities.CreateInstance<ConfigurationLoader>(provider, registers, optional));
+        {
+            registers.Binders = BoundOptions.Of(builder.Services, provider);
+            return ActivatorUtilities.CreateInstance<ConfigurationLoader>(provider, registers);
+        });
         return builder;
     }
 

@@ -6,13 +6,15 @@ namespace Cluster.Hosting;
 
 /// <summary>Connects a <see cref="RegisterConfiguration"/> to the host's client while the host starts.</summary>
 internal sealed class ConfigurationLoader(
-    RegisterConfiguration configuration, bool isOptional, ClusterClient cluster, IOptions<ClusterClientOptions> options, TimeProvider time,
+    RegisterConfiguration configuration, ClusterClient cluster, IOptions<ClusterClientOptions> options, TimeProvider time,
     ILogger<RegisterConfiguration> logger) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
         configuration.Follow(cluster.Registers, time, logger);
-        return isOptional ? Task.CompletedTask : configuration.WaitUntilLoadedAsync(options.Value.ConnectTimeout, time, cancellationToken);
+        return configuration.IsOptional
+            ? Task.CompletedTask
+            : configuration.WaitUntilLoadedAsync(options.Value.ConnectTimeout, time, cancellationToken);
     }
 
     public Task StopAsync(CancellationToken cancellationToken)

@@ -25,4 +25,8 @@ internal static partial class HostingLog
 
     [LoggerMessage(7, LogLevel.Error, "The configuration under '{Prefix}' has changed, and the program's code failed to take it over.")]
     public static partial void ReloadFailed(this ILogger logger, Exception exception, string prefix);
+
+    [LoggerMessage(8, LogLevel.Error, "The configuration under '{Prefix}' keeps its last good value of {Key}, "
+        + "because the program rejects the new one. Correct the register.")]
+    public static partial void ValueRejected(this ILogger logger, Exception exception, string prefix, string key);
 }

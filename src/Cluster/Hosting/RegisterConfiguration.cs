@@ -7,10 +7,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Hosting;
 
-/// <summary>Provides the registers under a prefix as configuration. Only a complete listing replaces the values.</summary>
+/// <summary>
+/// Provides the registers under a prefix as configuration. Only a complete listing replaces the values, and a value that the program's
+/// options reject is held back.
+/// </summary>
 internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurationSource, IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>The values that this thread tries. Other threads still read the published ones.</summary>
+    [ThreadStatic]
+    private static Trial? _trial;
 
     private readonly string _prefix;
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -21,8 +28,16 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
 
     public RegisterConfiguration(string prefix)
     {
-        ReservedNames.Refuse(_prefix = ClusterRegisters.CheckLength(prefix, "prefix"));
+        // "config/shop" must not load "config/shopping/Limit".
+        var endsInAName = ClusterRegisters.CheckLength(prefix, "prefix") is [.., var last] && char.IsLetterOrDigit(last);
+        ReservedNames.Refuse(_prefix = endsInAName ? $"{prefix}/" : prefix);
     }
+
+    /// <summary>Functions that create the program's options from the configuration.</summary>
+    public IReadOnlyList<Action> Binders { get; set; } = [];
+
+    /// <summary>Whether the program runs before the first values arrive, so that it has good values to keep instead.</summary>
+    public bool IsOptional { get; init; }
 
     /// <summary>When its sources are rearranged, a configuration manager builds them again, and then disposes the earlier ones.</summary>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
@@ -33,6 +48,8 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
 
     public override bool TryGet(string key, out string? value)
     {
+        if (_trial?.Owner == this)
+            return _trial.TryGet(key, out value);
         if (!_loaded.Task.IsCompleted)
             _readEarly[key] = true;
         return base.TryGet(key, out value);
@@ -40,6 +57,8 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
 
     public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
     {
+        if (_trial?.Owner == this)
+            return _trial.GetChildKeys(earlierKeys, parentPath);
         if (!_loaded.Task.IsCompleted && parentPath is not null)
             _readEarly[parentPath] = true;
         return base.GetChildKeys(earlierKeys, parentPath);
@@ -125,21 +144,92 @@ internal sealed class RegisterConfiguration : ConfigurationProvider, IConfigurat
         var data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in values)
             data[name[_prefix.Length..].TrimStart('/').Replace('/', ':')] = value;
-        var isSame = data.Count == Data.Count && data.All(Data.Contains);
-        Data = data;
         if (!_loaded.Task.IsCompleted && data.Keys.Where(WasReadEarly).ToList() is [_, ..] early)
             logger.ReadTooEarly(string.Join(", ", early));
+
+        var changed = data.Keys.Union(Data.Keys, data.Comparer).Where(key => !IsPublished(key, data)).ToList();
+        var hasGoodValues = IsOptional || _loaded.Task.IsCompleted;
+        if (!hasGoodValues)
+            Reload(data, logger);
+        else if (changed.Count > 0 && TryPublish(data, logger) is not null)
+            changed.ForEach(key => PublishOne(key, data, logger));
+
+        _loaded.TrySetResult();
+    }
+
+    private bool IsPublished(string key, Dictionary<string, string?> data) =>
+        (data.TryGetValue(key, out var wanted), wanted) == (Data.TryGetValue(key, out var published), published);
+
+    /// <summary>One bad value must not block the other changes. It is tried again with each later change.</summary>
+    private void PublishOne(string key, Dictionary<string, string?> wanted, ILogger logger)
+    {
+        var data = new Dictionary<string, string?>(Data, wanted.Comparer);
+        if (wanted.TryGetValue(key, out var value))
+            data[key] = value;
+        else
+            data.Remove(key);
+        if (TryPublish(data, logger) is { } rejection)
+            logger.ValueRejected(rejection, _prefix, key);
+    }
+
+    /// <summary>Returns why the program rejects the values, or null. What fails with the published values too is no reason.</summary>
+    private Exception? TryPublish(Dictionary<string, string?> data, ILogger logger)
+    {
+        var good = Data;
+        foreach (var binder in Binders)
+        {
+            if (Bind(binder, data) is { } rejection && Bind(binder, good) is null)
+                return rejection;
+        }
+
+        // Without a host, only the reload shows whether an options monitor accepts the values.
+        if (Reload(data, logger) is not { } failure)
+            return null;
+        if (Reload(good, logger) is null)
+            return failure;
+        Reload(data, logger);
+        return null;
+    }
+
+    private Exception? Bind(Action binder, IDictionary<string, string?> data)
+    {
+        _trial = new Trial(this, data);
         try
         {
-            if (!isSame)
-                OnReload();
+            binder();
+            return null;
+        }
+#pragma warning disable CA1031 // The program's setters and validators may throw anything. The caller logs it.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            return failure;
+        }
+        finally
+        {
+            _trial = null;
+        }
+    }
+
+    private AggregateException? Reload(IDictionary<string, string?> data, ILogger logger)
+    {
+        Data = data;
+        try
+        {
+            OnReload();
+            return null;
         }
         catch (AggregateException failure)
         {
-            // An options monitor throws here if a value cannot be converted. Later changes must still arrive.
             logger.ReloadFailed(failure, _prefix);
+            return failure;
         }
+    }
 
-        _loaded.TrySetResult();
+    private sealed class Trial : ConfigurationProvider
+    {
+        public Trial(RegisterConfiguration owner, IDictionary<string, string?> data) => (Owner, Data) = (owner, data);
+
+        public RegisterConfiguration Owner { get; }
     }
 }

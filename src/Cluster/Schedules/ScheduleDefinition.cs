@@ -2,7 +2,10 @@ namespace Cluster.Schedules;
 
 /// <summary>What a schedule does, and when. Set either <see cref="Saga"/> or <see cref="Sql"/>.</summary>
 /// <param name="Name">The schedule's name: 1 to 64 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>.</param>
-/// <param name="Cron">A cron expression of five fields, or of six with the seconds first, or a macro such as <c>@daily</c>.</param>
+/// <param name="Cron">
+/// A cron expression of five fields, or of six with the seconds first, or a macro such as <c>@daily</c>. One that means something else in
+/// crontab or Quartz is refused.
+/// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Schedules.ScheduleDefinition")]
 public sealed record ScheduleDefinition([property: Id(0)] string Name, [property: Id(1)] string Cron)
 {
