@@ -90,6 +90,18 @@ tests:
               description: They keep their items locked. The dashboard's page of transactions shows them.
   - interval: 1m
     input_series:
+      - { series: 'cluster_outbox_failing{job="j", instance="a"}', values: 0 0 1x20 }
+    alert_rule_test:
+      - { alertname: ClusterMessagesUndelivered, eval_time: 6m }
+      - alertname: ClusterMessagesUndelivered
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, instance: a }
+            exp_annotations:
+              summary: a cannot deliver some messages.
+              description: Its log names their types and the errors of their handlers.
+  - interval: 1m
+    input_series:
       - { series: 'cluster_backup_age_seconds{job="j", instance="a"}', values: 0+60x60 }
       - { series: 'cluster_backup_period_seconds{job="j", instance="a"}', values: 600x60 }
       - { series: 'cluster_backup_damaged_tables{job="j", instance="a"}', values: 0x10 1x10 }

@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "Transactions at {{ $labels.instance }} are in doubt."
           description: They keep their items locked. The dashboard's page of transactions shows them.
+      - alert: ClusterMessagesUndelivered
+        expr: cluster_outbox_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot deliver some messages."
+          description: Its log names their types and the errors of their handlers.
       - alert: ClusterBackupOverdue
         expr: min by (job) (cluster_backup_age_seconds / cluster_backup_period_seconds) > 1.5
         for: 30m

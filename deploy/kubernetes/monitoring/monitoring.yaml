@@ -85,6 +85,14 @@ spec:
         for: 5m
         labels:
           severity: warning
+      - alert: ClusterMessagesUndelivered
+        annotations:
+          description: Its log names their types and the errors of their handlers.
+          summary: '{{ $labels.instance }} cannot deliver some messages.'
+        expr: cluster_outbox_failing > 0
+        for: 5m
+        labels:
+          severity: warning
       - alert: ClusterBackupOverdue
         annotations:
           description: The dashboard's overview and the log of the oldest silo give the

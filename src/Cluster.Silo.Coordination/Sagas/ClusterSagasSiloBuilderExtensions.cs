@@ -5,7 +5,6 @@ using Cluster.Silo;
 using Cluster.Silo.Sagas.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Serialization;
 
 namespace Orleans.Hosting;
@@ -28,7 +27,10 @@ public static class ClusterSagasSiloBuilderExtensions
         services.AddMetrics();
         services.AddSingleton<SagaTelemetry>();
         services.AddSingleton<SagaCatalog>();
-        services.TryAddSingleton<OutboxRoutes>();
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<OutboxHandlers>(provider, services));
+        builder.AddGrainService<SagaHost>();
+        services.AddSingleton<SiloCalls<ISagaHost>>();
+        services.AddSingleton<SagaSilos>();
         services.AddSingleton<SagaServices>();
         services.AddSingleton<ISagaProgress, SagaProgress>();
         services.AddHostedService<SagaWatch>();
@@ -56,7 +58,8 @@ public static class ClusterSagasSiloBuilderExtensions
     }
 
     /// <summary>
-    /// Registers the handler for a type of message that sagas and transactions send. Each message type has one handler. See
+    /// Registers a handler for the messages of sagas and transactions that are of this type, or derive from it. A message reaches each
+    /// handler that accepts it, on one of the silos that have that handler. See
     /// <see cref="SagaStep{TState}.Send"/> and <see cref="Cluster.Transactions.ClusterTransaction.Send"/>.
     /// </summary>
     public static ISiloBuilder AddOutboxHandler<TMessage, THandler>(this ISiloBuilder builder)

@@ -1,7 +1,6 @@
 using Cluster;
 using Cluster.Silo;
 using Cluster.Silo.Locks;
-using Cluster.Silo.Sagas.Hosting;
 using Cluster.Silo.Transactions.Hosting;
 using Cluster.Silo.Transactions.Outbox;
 using Cluster.Silo.Transactions.Watching;
@@ -10,7 +9,6 @@ using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Runtime.Placement;
 
@@ -51,7 +49,6 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddLifecycleParticipant<Wakeups>();
         services.AddLifecycleParticipant<PromiseWatch>();
         services.AddSingleton<UndecidedTransactions>();
-        services.TryAddSingleton<OutboxRoutes>();
         services.AddLifecycleParticipant<OutboxDelivery>();
         services.AddLifecycleParticipant<SiloDeaths>();
         services.AddSingleton<ParticipantServices>();
@@ -64,6 +61,9 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddKeyedTransient(typeof(ITransactionalState<>), KeyedService.AnyKey, typeof(TransactionalState<>));
         builder.AddGrainExtension<ITransactionParticipantExtension, TransactionParticipantExtension>();
         builder.AddOutgoingGrainCallFilter<TransactionOutgoingFilter>();
-        return builder.AddIncomingGrainCallFilter<TransactionIncomingFilter>();
+        builder.AddIncomingGrainCallFilter<TransactionIncomingFilter>();
+
+        // The sagas' handlers also receive the messages of transactions.
+        return builder.AddClusterSagas();
     }
 }

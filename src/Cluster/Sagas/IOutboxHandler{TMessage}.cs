@@ -1,7 +1,8 @@
 namespace Cluster.Sagas;
 
 /// <summary>
-/// Handles messages of one type that saga steps and transactions send. Register it on the silos with <c>AddOutboxHandler</c>.
+/// Handles the messages that saga steps and transactions send, if they are of one type or derive from it. Register it on the silos with
+/// <c>AddOutboxHandler</c>, or as a service of this interface. A message can have several handlers.
 /// </summary>
 /// <remarks>
 /// A message is delivered at least once, and is redelivered until the handler returns without an exception. It takes effect exactly once if
@@ -15,6 +16,6 @@ public interface IOutboxHandler<in TMessage>
     /// <summary>Handles a message.</summary>
     /// <param name="message">The message.</param>
     /// <param name="key">The key of the message, which is the same for every delivery.</param>
-    /// <param name="cancellationToken">Canceled when the call takes longer than 30 s or the silo stops.</param>
+    /// <param name="cancellationToken">Canceled when the call exceeds <c>Cluster:Sagas:HandlerTimeout</c> or the silo stops.</param>
     Task HandleAsync(TMessage message, string key, CancellationToken cancellationToken);
 }

@@ -6,10 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>
-/// Tests outbox messages, which are sent when their transaction commits, on three silos. After a two-second stall, all three silos deliver
-/// a message, so duplicates are possible.
-/// </summary>
+/// <summary>Tests outbox messages, which are sent when their transaction commits, on three silos.</summary>
 [Collection(nameof(SharedSagas))]
 public sealed class OutboxTests(SagaCluster cluster)
 {

@@ -76,12 +76,9 @@ internal sealed partial class SagaGrain
         return $"The parent saga {Id} cannot use the result. {error}";
     }
 
-    /// <summary>Delivers a message once. Runs off the grain's scheduler.</summary>
+    /// <summary>Delivers a message to the parent or a child once. Runs off the grain's scheduler.</summary>
     private Task SendAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
     {
-        if (message.Purpose == MessagePurpose.User)
-            return services.Outbox.DeliverAsync(message.Content, message.Key, cancellationToken);
-
         if (message.Purpose == MessagePurpose.ReportToParent)
         {
             var report = new ChildReport(record.Parent!, record.State, record.Failure, record.Data);

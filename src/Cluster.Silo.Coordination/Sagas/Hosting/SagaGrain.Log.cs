@@ -26,8 +26,8 @@ internal static partial class SagaGrainLog
     [LoggerMessage(7, LogLevel.Warning, "Saga {SagaId}: the index cannot be updated; trying again.")]
     public static partial void IndexFailed(this ILogger logger, Exception exception, string sagaId);
 
-    [LoggerMessage(8, LogLevel.Warning, "Saga {SagaId}: the message {Key} could not be delivered; trying again.")]
-    public static partial void MessageFailed(this ILogger logger, Exception exception, string sagaId, string key);
+    [LoggerMessage(8, LogLevel.Warning, "Saga {SagaId}: the message {Key} could not be delivered, and will be retried. {Reason}")]
+    public static partial void MessageFailed(this ILogger logger, Exception exception, string sagaId, string key, string reason);
 
     [LoggerMessage(9, LogLevel.Warning, "Shard {Shard} could not be checked for sagas without a driver; trying again.")]
     public static partial void WatchFailed(this ILogger logger, Exception exception, int shard);
@@ -43,4 +43,7 @@ internal static partial class SagaGrainLog
 
     [LoggerMessage(13, LogLevel.Warning, "The finished sagas of shard {Shard} could not be moved to grain storage; trying again.")]
     public static partial void ArchiveFailed(this ILogger logger, Exception exception, int shard);
+
+    [LoggerMessage(14, LogLevel.Warning, "An outbox handler failed on a message from another silo, which will retry it.")]
+    public static partial void HandlerFailed(this ILogger logger, Exception exception);
 }

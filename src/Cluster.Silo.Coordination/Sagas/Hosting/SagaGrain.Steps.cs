@@ -17,7 +17,6 @@ internal sealed partial class SagaGrain
     private const int MaxDescriptionBytes = 4 << 10;
 
     private const int MaxErrorLength = 500;
-    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<int, StepRun> _runs = [];
     private readonly Dictionary<string, string> _messageErrors = new(StringComparer.Ordinal);
@@ -215,6 +214,7 @@ internal sealed partial class SagaGrain
 
     private async Task DeliverAsync(SagaDriver driver, OutboxMessage message)
     {
+        using var delivery = new MessageDelivery(message.Content, message.Key, services);
         using var run = new StepRun(
             new RetryStrategyOptions<AttemptResult>
             {
@@ -225,7 +225,7 @@ internal sealed partial class SagaGrain
                 MaxDelay = TimeSpan.FromSeconds(30),
             },
             (run, cancellationToken) => driver == _driver && driver.Desired.Outbox.Contains(message) // it may have been dropped
-                ? AttemptDeliveryAsync(driver.Desired, message, cancellationToken)
+                ? AttemptDeliveryAsync(driver.Desired, message, delivery, cancellationToken)
                 : Task.FromResult(AttemptResult.Withdrawn),
             static () => { },
             services.Time,
@@ -237,27 +237,27 @@ internal sealed partial class SagaGrain
         }
     }
 
-    private async Task<AttemptResult> AttemptDeliveryAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
+    private async Task<AttemptResult> AttemptDeliveryAsync(
+        SagaRecord record, OutboxMessage message, MessageDelivery delivery, CancellationToken cancellationToken)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var handing = Task.Run(() => SendAsync(record, message, deadline.Token), deadline.Token);
-            await handing.WaitAsync(DeliveryTimeout, services.Time, CancellationToken.None);
+            await (message.Purpose == MessagePurpose.User
+                ? delivery.AttemptAsync(cancellationToken)
+                : SendAsync(record, message, cancellationToken));
             services.Telemetry.Delivered(taken: true);
             return AttemptResult.Done;
         }
         catch (Exception e)
         {
             // The error appears in the saga's status, and the delivery is retried.
-            logger.MessageFailed(e, Id, message.Key);
+            logger.MessageFailed(e, Id, message.Key, e.Message);
             services.Telemetry.Delivered(taken: false);
             Post(() =>
             {
                 _messageErrors[message.Key] = Short($"A message is awaiting delivery: {e.Message}");
                 Changed();
             });
-            await deadline.CancelAsync();
             return AttemptResult.Unknown;
         }
     }

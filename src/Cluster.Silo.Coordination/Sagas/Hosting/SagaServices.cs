@@ -9,7 +9,8 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>The services that a silo's saga grains share.</summary>
 internal sealed class SagaServices(
     SagaCatalog catalog,
-    OutboxRoutes outbox,
+    OutboxHandlers handlers,
+    SagaSilos silos,
     ClusterRegisters registers,
     RegisterSpace space,
     IGrainFactory grains,
@@ -22,7 +23,9 @@ internal sealed class SagaServices(
 {
     public SagaCatalog Catalog => catalog;
 
-    public OutboxRoutes Outbox => outbox;
+    public OutboxHandlers Handlers => handlers;
+
+    public SagaSilos Silos => silos;
 
     public ClusterRegisters Registers => registers;
 

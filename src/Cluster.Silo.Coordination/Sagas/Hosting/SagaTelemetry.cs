@@ -19,6 +19,7 @@ internal sealed class SagaTelemetry : IDisposable
     private readonly Histogram<double> _duration;
     private readonly Histogram<double> _attemptDuration;
     private long _driven;
+    private long _failing;
 
     public SagaTelemetry(IMeterFactory meters)
     {
@@ -33,6 +34,9 @@ internal sealed class SagaTelemetry : IDisposable
             "cluster.sagas.messages", "{message}", "Deliveries of saga messages, by outcome.");
         _meter.CreateObservableUpDownCounter(
             "cluster.sagas.driven", () => Volatile.Read(ref _driven), "{saga}", "Sagas that this silo drives now.");
+        _meter.CreateObservableUpDownCounter(
+            "cluster.outbox.failing", () => Volatile.Read(ref _failing), "{message}",
+            "Messages of sagas and transactions that this silo has failed to deliver, and retries.");
         _duration = _meter.CreateHistogram<double>(
             "cluster.sagas.duration", "s", "Duration of sagas, from acceptance to completion, by kind and outcome.");
         _attemptDuration = _meter.CreateHistogram<double>(
@@ -64,6 +68,8 @@ internal sealed class SagaTelemetry : IDisposable
     public void TakenOver() => _takeovers.Add(1);
 
     public void Driving(int change) => Interlocked.Add(ref _driven, change);
+
+    public void Failing(int change) => Interlocked.Add(ref _failing, change);
 
     public void Ended(string kind, SagaState outcome, TimeSpan elapsed)
     {

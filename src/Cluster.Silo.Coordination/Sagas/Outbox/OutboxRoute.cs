@@ -1,10 +1,11 @@
+using System.Reflection;
 using Cluster.Sagas;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>Routes the messages of one type to their handler.</summary>
+/// <summary>Routes the messages of one type to one handler.</summary>
 internal sealed record OutboxRoute(Type Message, Type Handler, Func<UserScope, object, string, CancellationToken, Task> HandleAsync)
 {
     public static void Add<TMessage, THandler>(IServiceCollection services)
@@ -23,6 +24,20 @@ internal sealed record OutboxRoute(Type Message, Type Handler, Func<UserScope, o
             return new OutboxRoute(typeof(TMessage), typeof(THandler), (scope, message, key, cancellationToken) =>
                 (isFromContainer.Value ? scope.Services.GetRequiredService<THandler>() : (THandler)scope.Create(typeof(THandler)))
                     .HandleAsync((TMessage)message, key, cancellationToken));
+        });
+    }
+
+    /// <summary>Returns the routes to the services of <see cref="IOutboxHandler{TMessage}"/>. Creates each of them once.</summary>
+    public static List<OutboxRoute> InContainer(Type message, IServiceProvider root)
+    {
+        var service = typeof(IOutboxHandler<>).MakeGenericType(message);
+        var handle = service.GetMethod(nameof(IOutboxHandler<>.HandleAsync))!;
+        return UserScope.Run(root, trial => trial.Services.GetServices(service).Select(RouteTo).ToList());
+
+        OutboxRoute RouteTo(object? handler, int index) => new(message, handler!.GetType(), (scope, content, key, token) =>
+        {
+            var instance = scope.Services.GetServices(service).ElementAt(index);
+            return (Task)handle.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, [content, key, token], null)!;
         });
     }
 

@@ -1,29 +1,22 @@
 using System.Collections.Concurrent;
-using Cluster.Messaging;
-using Cluster.Registers;
+using Cluster.Client;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Layout;
-using Cluster.Silo.Sagas.Hosting;
-using Cluster.Transactions.Registers;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Outbox;
 
 /// <summary>
-/// Delivers the messages of committed transactions. Each silo tracks the nonempty outboxes in its replicas. An outbox's home delivers the
-/// messages, and the other silos act as a fallback after a delay. The quorum read of an outbox waits for the decision of any transaction
-/// that is about to write it, so it returns only committed messages. A message is removed after its handler succeeds, so a crash in between
-/// causes redelivery.
+/// Finds the messages of committed transactions. Each silo tracks the nonempty outboxes in its replicas, and calls their
+/// <see cref="OutboxGrain"/> until they are empty. An outbox's home calls at once, and the other silos act as a fallback after a delay.
 /// </summary>
 internal sealed class OutboxDelivery : SiloLoop
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long silos other than the home wait before they deliver.</summary>
+    /// <summary>How long silos other than the home wait before they call.</summary>
     private static readonly TimeSpan FallbackDelay = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan HandlerTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
@@ -31,19 +24,16 @@ internal sealed class OutboxDelivery : SiloLoop
     private readonly ConcurrentDictionary<string, Waiting> _waiting = new(StringComparer.Ordinal);
     private readonly ReplicaHosts _hosts;
     private readonly RegisterHomes _homes;
-    private readonly ClusterRegisters _registers;
-    private readonly OutboxRoutes _routes;
+    private readonly IGrainFactory _grains;
     private readonly TimeProvider _time;
-    private readonly ILogger _logger;
     private readonly LoopPause _pause;
 
     public OutboxDelivery(
-        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, ClusterRegisters registers, OutboxRoutes routes,
-        TimeProvider time, ILogger<OutboxDelivery> logger, IFatalErrorHandler fatal)
+        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, IGrainFactory grains, TimeProvider time,
+        IFatalErrorHandler fatal)
         : base(fatal)
     {
-        (_hosts, _homes, _registers, _routes, _time, _logger, _pause) =
-            (hosts, homes, registers, routes, time, logger, new LoopPause(TickInterval, time));
+        (_hosts, _homes, _grains, _time, _pause) = (hosts, homes, grains, time, new LoopPause(TickInterval, time));
         replicas.Learned += OnRegisterChanged;
     }
 
@@ -95,66 +85,20 @@ internal sealed class OutboxDelivery : SiloLoop
         try
         {
             var change = waiting.Changes;
-            var register = new Register<OutgoingMessage[]>(_registers, outbox, RegisterDurability.Durable);
-            var found = await register.ReadAsync(cancellationToken: stopping);
-            if (found.Value is not { Length: > 0 } messages)
-            {
-                isDone = true;
+            var grain = _grains.GetGrain<IOutboxGrain>(outbox[DecisionRegisters.OutboxPrefix.Length..]);
+            var progress = await grain.AdvanceAsync().WaitAsync(stopping);
+            isDone = progress != OutboxProgress.Waiting;
+            if (progress == OutboxProgress.Empty)
                 waiting.Forget(change, () => _waiting.TryRemove(KeyValuePair.Create(outbox, waiting)));
-                return;
-            }
-
-            var taken = new HashSet<string>(StringComparer.Ordinal);
-            foreach (var message in messages)
-            {
-                if (await TryDeliverAsync(message, waiting.IsFirstTry, stopping))
-                    taken.Add(message.Key);
-            }
-
-            if (taken.Count > 0)
-                await RemoveAsync(register, found, taken, stopping);
-            isDone = taken.Count == messages.Length;
         }
-        catch (Exception failure) when (failure is ClusterException or TimeoutException
-            || (failure is OperationCanceledException && stopping.IsCancellationRequested))
+        catch (Exception failure) when (failure is ClusterException or TimeoutException or OrleansException or OperationCanceledException
+            || FailoverFilter.IsUndelivered(failure, stopping))
         {
-            // Messages that were delivered but not removed are delivered again.
+            // The registers have no quorum, or the grain's silo has failed. The next call continues.
         }
         finally
         {
             waiting.End(_time, isDone);
-        }
-    }
-
-    private async Task<bool> TryDeliverAsync(OutgoingMessage message, bool isFirstTry, CancellationToken stopping)
-    {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        using var timer = Cancellations.After(HandlerTimeout, over, _time, _logger);
-        try
-        {
-            await _routes.DeliverAsync(message.Content, message.Key, over.Token);
-            return true;
-        }
-#pragma warning disable CA1031 // Any handler failure causes redelivery, and is logged once.
-        catch (Exception failure) when (!stopping.IsCancellationRequested)
-#pragma warning restore CA1031
-        {
-            if (isFirstTry)
-                _logger.NotTaken(failure, message.Key);
-            return false;
-        }
-    }
-
-    private static async Task RemoveAsync(
-        Register<OutgoingMessage[]> register, RegisterValue<OutgoingMessage[]> found, HashSet<string> taken, CancellationToken stopping)
-    {
-        while (found.Exists)
-        {
-            var left = (found.Value ?? []).Where(message => !taken.Contains(message.Key)).ToArray();
-            var set = await register.CompareAndSetAsync(found.Version, left, cancellationToken: stopping);
-            if (set.Succeeded)
-                return;
-            found = set.Current;
         }
     }
 
@@ -168,8 +112,6 @@ internal sealed class OutboxDelivery : SiloLoop
         private bool _isInFlight;
 
         public int Changes { get; private set; }
-
-        public bool IsFirstTry => _pause == TimeSpan.Zero;
 
         public void Change()
         {
