@@ -37,7 +37,7 @@ public sealed record SagaStatus(
     public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
     /// <summary>
-    /// Gets whether the saga needs an operator's attention: a step that must succeed keeps failing, or the saga cannot make progress.
+    /// Gets whether the saga needs an operator's attention: a step keeps failing, or the saga cannot make progress.
     /// </summary>
     public bool NeedsAttention => Problem is not null || Steps.Any(step => step.IsStuck);
 

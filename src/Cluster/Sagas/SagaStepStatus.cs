@@ -10,7 +10,7 @@ namespace Cluster.Sagas;
 /// <param name="EndedAt">When the step or its compensation ended, in UTC, or null.</param>
 /// <param name="NextAttemptAt">When the next attempt is due, in UTC. Null while an attempt is running, or if none will follow.</param>
 /// <param name="IsStuck">
-/// Whether the step must succeed but has failed several times, so that it needs an operator's attention. Retries continue.
+/// Whether the step has failed several times, so that it needs an operator's attention. Retries continue.
 /// </param>
 /// <param name="CanCompensate">Whether the step has a compensation.</param>
 /// <param name="IsPivot">Whether the step is the pivot, after which the saga can only go forward.</param>

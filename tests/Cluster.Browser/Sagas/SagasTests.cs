@@ -66,10 +66,12 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync($"/sagas/{place}");
         var flight = tab.Page.Locator(".saga-step", new() { Has = tab.Page.GetByText("flight", new() { Exact = true }) });
-        // A retry is refused in the moment between the step's last attempt and its compensation.
-        await Expect(flight).ToContainTextAsync("compensating");
         var stuck = tab.Page.Locator(".notice.bad");
-        await Expect(stuck).ToBeVisibleAsync();
+        await Expect(stuck).ToContainTextAsync("Stuck at flight: ");
+        using (var canceled = await cluster.Http.PostAsJsonAsync($"api/sagas/{place}/cancel", new { reason = "no flights" }, Cancel))
+            canceled.EnsureSuccessStatusCode();
+
+        await Expect(stuck).ToContainTextAsync("Stuck compensating flight: ");
         await Expect(stuck).ToContainTextAsync($"Stuck compensating flight: {await flight.Locator(".saga-error").TextContentAsync()}");
         await Expect(stuck).ToContainTextAsync(new Regex(@"Started [\d-]+ [\d:]+ UTC"));
         await StylesAreLoadedAsync(tab);

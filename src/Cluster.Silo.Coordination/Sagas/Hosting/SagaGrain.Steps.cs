@@ -10,7 +10,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>Runs steps and compensations, and delivers messages.</summary>
 internal sealed partial class SagaGrain
 {
-    /// <summary>After this many failures, an operation that must succeed is flagged for an operator.</summary>
+    /// <summary>After this many failures, an operation that is retried is flagged for an operator.</summary>
     private const int FailuresUntilStuck = 3;
 
     /// <summary>The room in a saga's record for the type descriptions of its undelivered messages.</summary>
@@ -35,14 +35,7 @@ internal sealed partial class SagaGrain
         var record = driver.Desired;
         var identity = new SagaStepIdentity(Id, defined.Branch, new StepKey(Id, record.Incarnation, defined.Branch).ToString(), operation);
         using var run = new StepRun(
-            new RetryStrategyOptions<AttemptResult>
-            {
-                MaxRetryAttempts = mustSucceed ? int.MaxValue : defined.Options.Attempts - 1,
-                BackoffType = DelayBackoffType.Exponential,
-                UseJitter = true,
-                Delay = defined.Options.FirstPause,
-                MaxDelay = defined.Options.LongestPause,
-            },
+            StepRun.RetriesOf(defined.Options, mustSucceed),
             (run, cancellationToken) => AttemptAsync(driver, step, defined, identity, run, mustSucceed, cancellationToken),
             () => Post(Changed),
             services.Time,
@@ -198,7 +191,7 @@ internal sealed partial class SagaGrain
         run.Failed(text, isUnknown: true);
         return PostAsync(() =>
         {
-            if (mustSucceed)
+            if (mustSucceed || run.Attempts != _definition!.Steps[step].Options.Attempts)
                 NoteFailure(driver, step, run, text);
             return AttemptResult.Unknown;
         });

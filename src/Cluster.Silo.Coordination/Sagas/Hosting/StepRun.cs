@@ -72,6 +72,15 @@ internal sealed class StepRun : IDisposable
         }
     }
 
+    public static RetryStrategyOptions<AttemptResult> RetriesOf(SagaStepOptions options, bool mustSucceed) => new()
+    {
+        MaxRetryAttempts = mustSucceed ? int.MaxValue : options.Attempts - 1,
+        BackoffType = DelayBackoffType.Exponential,
+        UseJitter = true,
+        Delay = options.FirstPause,
+        MaxDelay = options.LongestPause,
+    };
+
     public async Task<AttemptResult> RunAsync()
     {
         while (true)

@@ -65,7 +65,7 @@ internal sealed partial class SagaDriver
             "It was withdrawn before its first attempt.",
             now);
 
-    /// <summary>Flags an operation that must succeed but keeps failing, so that operators see it. Retries continue.</summary>
+    /// <summary>Flags an operation that keeps failing, so that operators see it. Retries continue.</summary>
     public void Stuck(int step, string error)
     {
         if (_desired.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
@@ -99,7 +99,7 @@ internal sealed partial class SagaDriver
     private void Fail(int step, SagaStepState state, string error, DateTimeOffset now)
     {
         if (_inFlight.Remove(step) && _desired.Steps[step].State == SagaStepState.Running)
-            _desired = _desired.End(step, old => old with { State = state, Error = error }, now, TraceOf(step, now));
+            _desired = _desired.End(step, old => old with { State = state, Error = error, IsStuck = false }, now, TraceOf(step, now));
     }
 
     /// <summary>Returns the trace of a step whose last attempt has just ended.</summary>

@@ -74,6 +74,7 @@ internal static class SagaTransitions
                     {
                         State = SagaStepState.Failed,
                         Error = old.Error ?? "The saga began compensating before this step's outcome was known.",
+                        IsStuck = false,
                     },
                     now)
                 : record.With(step, old => old with { State = SagaStepState.Waiting, StartedAt = null });

@@ -24,7 +24,7 @@ internal sealed record StepRecord
     [Id(3)]
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Whether the step needs an operator, for example because it must succeed but keeps failing. Retries continue.</summary>
+    /// <summary>Whether the step needs an operator, for example because it keeps failing. Retries continue.</summary>
     [Id(4)]
     public bool IsStuck { get; init; }
 

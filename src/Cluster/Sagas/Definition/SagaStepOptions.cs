@@ -8,11 +8,12 @@ public sealed class SagaStepOptions
     private const string OutOfRange = "{0} must be between {1} and {2}.";
 
     /// <summary>
-    /// Gets or sets how many times a step is attempted before it fails and the saga rolls back. The range is 1 to 1,000; the default is 5.
-    /// Pivots, confirmations, compensations and steps after a pivot are retried until they succeed.
+    /// Gets or sets how many times a step is attempted before it fails and the saga rolls back. The range is 1 to 1,000. The default is
+    /// 38, so that the default delays add up to about 15 minutes. The saga needs attention from the third failure on. A refusal ends the
+    /// step at once. Pivots, confirmations, compensations and steps after a pivot are retried until they succeed.
     /// </summary>
     [Range(1, 1000, ErrorMessage = OutOfRange)]
-    public int Attempts { get; set; } = 5;
+    public int Attempts { get; set; } = 38;
 
     /// <summary>
     /// Gets or sets how long one attempt may take. After that time, its outcome counts as unknown and the step is retried with the same
