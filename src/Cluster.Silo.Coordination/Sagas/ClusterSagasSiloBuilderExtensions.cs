@@ -44,7 +44,7 @@ public static class ClusterSagasSiloBuilderExtensions
         return builder;
     }
 
-    /// <summary>Registers a saga so that this silo can start and run it. Register the same sagas on every silo of a cluster.</summary>
+    /// <summary>Registers a saga so that this silo can start and run it. A saga runs on one of the silos that have it.</summary>
     /// <typeparam name="TSaga">
     /// A class derived from <see cref="Saga{TState}"/> or <see cref="TryConfirmCancel{TState}"/>. Its constructor may take the silo's
     /// services, also scoped ones: each attempt of a step has its own scope.

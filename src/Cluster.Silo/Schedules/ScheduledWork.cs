@@ -46,8 +46,9 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
 
         if (schedule.Saga is { } kind)
         {
-            await cluster.Grains.GetGrain<ISagaGrain>($"{schedule.Name}@check")
-                .CheckStartAsync(new SagaStart(kind, ClusterSagas.NewRequest(), null, schedule.SagaState), cancellationToken);
+            var saga = cluster.Grains.GetGrain<ISagaGrain>($"{schedule.Name}@check");
+            var start = new SagaStart(kind, ClusterSagas.NewRequest(), null, schedule.SagaState);
+            await SagaMoves.FollowAsync(() => saga.CheckStartAsync(start, cancellationToken));
         }
     }
 

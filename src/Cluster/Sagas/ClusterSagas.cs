@@ -127,7 +127,7 @@ public sealed partial class ClusterSagas
         return new SagaList(sagas, total, endedSince);
     }
 
-    /// <summary>Lists the kinds of sagas that a silo can run.</summary>
+    /// <summary>Lists the kinds of sagas that at least one silo can run.</summary>
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<ISagaShardGrain>(0).ListKindsAsync(cancellationToken);
 
@@ -157,7 +157,7 @@ public sealed partial class ClusterSagas
         bool isNew;
         try
         {
-            isNew = await saga.CheckStartAsync(start, cancellationToken).ConfigureAwait(false);
+            isNew = await SagaMoves.FollowAsync(() => saga.CheckStartAsync(start, cancellationToken)).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsUnanswered(failure, cancellationToken) || failure is OutcomeUnknownException)
         {
@@ -179,7 +179,8 @@ public sealed partial class ClusterSagas
         var admittedAt = _starts.BeginMeasuring();
         try
         {
-            return await _grains.GetGrain<ISagaGrain>(sagaId).StartAsync(start, cancellationToken).ConfigureAwait(false);
+            var saga = _grains.GetGrain<ISagaGrain>(sagaId);
+            return await SagaMoves.FollowAsync(() => saga.StartAsync(start, cancellationToken)).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsUnanswered(failure, cancellationToken))
         {

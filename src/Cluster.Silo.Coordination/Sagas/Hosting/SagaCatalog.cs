@@ -36,24 +36,14 @@ internal sealed class SagaCatalog
     /// <summary>The kinds of sagas that this silo can start.</summary>
     public IReadOnlyList<SagaKind> Kinds { get; }
 
-    /// <exception cref="ArgumentException">The saga is not registered on this silo.</exception>
-    public SagaDefinition Latest(string kind) => _sagas.TryGetValue(kind, out var versions)
-        ? versions.Last().Value
-        : throw new ArgumentException(
-            $"No saga '{kind}' is registered at this silo. {Registered()}: register it with siloBuilder.AddSaga<...>().", nameof(kind));
-
-    /// <exception cref="ArgumentException">This version of the saga is not registered on this silo.</exception>
-    public SagaDefinition Get(string kind, int version) => _sagas.GetValueOrDefault(kind)?.GetValueOrDefault(version)
-        ?? throw new ArgumentException($"Version {version} of the saga '{kind}' is not registered at this silo.", nameof(kind));
+    /// <summary>Returns a version of a saga, or its latest one. Null if this silo lacks it.</summary>
+    public SagaDefinition? Find(string kind, int? version) => version is { } number
+        ? _sagas.GetValueOrDefault(kind)?.GetValueOrDefault(number)
+        : _sagas.GetValueOrDefault(kind)?.Values.Last();
 
     /// <summary>The latest version of a child saga that has the state type which its parent expects, or null.</summary>
     public SagaDefinition? Find(DefinedChild child) =>
         _sagas.GetValueOrDefault(child.Kind)?.Values.LastOrDefault(definition => definition.State == child.State);
-
-    private string Registered() =>
-        _sagas.Count == 0
-            ? "None is"
-            : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
 
     /// <summary>Returns the definition for a stored saga, or the reason why this silo cannot run it.</summary>
     public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record, Serializer serializer)

@@ -6,11 +6,11 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>Sends and receives the messages of <see cref="SagaChildren"/>. If a receiver throws, the sender repeats its message.</summary>
 internal sealed partial class SagaGrain
 {
-    public async Task StartChildAsync(SagaStart start, int version, SagaParent parent, CancellationToken cancellationToken)
+    public async Task<bool?> StartChildAsync(SagaStart start, int version, SagaParent parent, CancellationToken cancellationToken)
     {
         try
         {
-            await StartAsync(start, version, parent, cancellationToken);
+            return await StartAsync(start, version, parent, cancellationToken);
         }
         catch (ArgumentException)
         {
@@ -93,6 +93,7 @@ internal sealed partial class SagaGrain
         var child = _definition!.Steps[step].Child!;
         var start = new SagaStart(child.Kind, ClusterSagas.NewRequest(), child.Start(record.Data, services.Serializer), null);
         var parent = new SagaParent(Id, record.Incarnation, step);
-        return grain.StartChildAsync(start, services.Catalog.Find(child)!.Version, parent, cancellationToken);
+        var version = services.Catalog.Find(child)!.Version;
+        return SagaMoves.FollowAsync(() => grain.StartChildAsync(start, version, parent, cancellationToken));
     }
 }

@@ -69,9 +69,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         _alarm?.Dispose();
     }
 
-    public Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken) => StartAsync(start, null, null, cancellationToken);
+    public Task<bool?> StartAsync(SagaStart start, CancellationToken cancellationToken) => StartAsync(start, null, null, cancellationToken);
 
-    private async Task<bool> StartAsync(SagaStart start, int? version, SagaParent? parent, CancellationToken cancellationToken)
+    private async Task<bool?> StartAsync(SagaStart start, int? version, SagaParent? parent, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -88,13 +88,18 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             }
 
             if (_driver is null)
-                Accept(start, version, parent);
+            {
+                if (services.Catalog.Find(start.Kind, version) is not { } definition)
+                    return await MoveOrRefuseAsync(start.Kind, version, cancellationToken);
+                Accept(definition, start, parent);
+            }
+
             if (await DurableAsync(cancellationToken))
                 continue;
         }
     }
 
-    public async Task<bool> CheckStartAsync(SagaStart start, CancellationToken cancellationToken)
+    public async Task<bool?> CheckStartAsync(SagaStart start, CancellationToken cancellationToken)
     {
         await LoadAsync(cancellationToken);
         if (Known is { } known)
@@ -103,9 +108,12 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return false;
         }
 
+        if (services.Catalog.Find(start.Kind, version: null) is not { } definition)
+            return await MoveOrRefuseAsync(start.Kind, null, cancellationToken);
+
         DeactivateIfUnknown();
         CheckQuota();
-        _ = Data(services.Catalog.Latest(start.Kind), start, isChild: false);
+        _ = Data(definition, start, isChild: false);
         return true;
     }
 
@@ -233,9 +241,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         throw new RegisterQuotaException($"The saga {Id} was not started. {reason}");
     }
 
-    private void Accept(SagaStart start, int? version, SagaParent? parent)
+    private void Accept(SagaDefinition definition, SagaStart start, SagaParent? parent)
     {
-        var definition = version is { } number ? services.Catalog.Get(start.Kind, number) : services.Catalog.Latest(start.Kind);
         var data = Data(definition, start, isChild: parent is not null);
         if (parent is null)
             CheckQuota();
@@ -281,6 +288,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         {
             // Another silo may have the saga's code, or this one after a restart. The shard's next check tries again.
             logger.Blocked(Id, _problem!);
+            if (services.Catalog.Find(record.Kind, record.Version) is null)
+                _ = ObserveAsync(MoveAndResumeAsync(record));
             ReportStatus();
             this.DeactivateSoon(() => _driver?.Desired.Outbox is not [{ Purpose: MessagePurpose.ReportToParent }]);
             if (record.Outbox.Any(message => message.Purpose == MessagePurpose.ReportToParent))

@@ -88,7 +88,8 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
         return Task.CompletedTask;
     }
 
-    public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken) => Task.FromResult(services.Catalog.Kinds);
+    public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken) =>
+        services.Silos.ListKindsAsync(cancellationToken);
 
     private IEnumerable<SagaEntry> Remembered(SagaIndex index)
     {

@@ -6,5 +6,5 @@ namespace Cluster.Silo.Sagas.Hosting;
 internal sealed class CommittedStartHandler(IGrainFactory grains) : IOutboxHandler<CommittedStart>
 {
     public Task HandleAsync(CommittedStart message, string key, CancellationToken cancellationToken) =>
-        grains.GetGrain<ISagaGrain>(message.SagaId).StartAsync(message.Start, cancellationToken);
+        SagaMoves.FollowAsync(() => grains.GetGrain<ISagaGrain>(message.SagaId).StartAsync(message.Start, cancellationToken));
 }

@@ -22,7 +22,7 @@ internal sealed class StartAfterCommit(ISagaGrain saga, SagaStart start) : IAtte
 
         // The caller must learn of the commit whatever happens here. The outbox repeats the start, and logs its failures.
         using var timeout = new CancellationTokenSource(Timeout);
-        Task starting = saga.StartAsync(start, timeout.Token);
+        Task starting = SagaMoves.FollowAsync(() => saga.StartAsync(start, timeout.Token));
         await starting.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

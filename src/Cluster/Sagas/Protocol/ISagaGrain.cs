@@ -5,16 +5,17 @@ namespace Cluster.Sagas;
 internal interface ISagaGrain : IGrainWithStringKey
 {
     /// <summary>Stores and starts the saga, unless it exists. Returns whether this request started it.</summary>
+    /// <returns>Null if the grain moves to a silo that has the kind. Call it through <see cref="SagaMoves.FollowAsync"/>.</returns>
     /// <exception cref="ArgumentException">
     /// The kind is unknown or differs from the existing saga's, or the state is unreadable or too large.
     /// </exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
-    Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken);
+    Task<bool?> StartAsync(SagaStart start, CancellationToken cancellationToken);
 
     /// <summary>Makes the checks of <see cref="StartAsync"/> but stores nothing. Returns whether the saga would be new.</summary>
-    /// <inheritdoc cref="StartAsync" path="/exception"/>
+    /// <inheritdoc cref="StartAsync" path="/exception|/returns"/>
     [Alias("CheckStart"), Idempotent]
-    Task<bool> CheckStartAsync(SagaStart start, CancellationToken cancellationToken);
+    Task<bool?> CheckStartAsync(SagaStart start, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns the saga's status, or null if the saga does not exist. If <paramref name="known"/> is the current revision, first waits up
@@ -47,8 +48,9 @@ internal interface ISagaGrain : IGrainWithStringKey
     Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken);
 
     /// <summary>Starts this saga as a child, unless it exists; returns when that is durable.</summary>
+    /// <inheritdoc cref="StartAsync" path="/returns"/>
     [Alias("StartChild"), Idempotent, ResponseTimeout("00:00:30")]
-    Task StartChildAsync(SagaStart start, int version, SagaParent parent, CancellationToken cancellationToken);
+    Task<bool?> StartChildAsync(SagaStart start, int version, SagaParent parent, CancellationToken cancellationToken);
 
     /// <summary>Rolls this child saga back if that is still possible; returns when the decision is durable.</summary>
     [Alias("CancelChild"), Idempotent]

@@ -30,7 +30,7 @@ internal interface ISagaShardGrain : IGrainWithIntegerKey
     [Alias("Purge"), ResponseTimeout("00:02:00")]
     Task<int> PurgeAsync(string[] sagaIds, SagaFilter filter, CancellationToken cancellationToken);
 
-    /// <summary>The kinds of sagas that the silo of this grain can run.</summary>
+    /// <summary>The kinds of sagas that at least one silo can run.</summary>
     [Alias("Kinds"), Idempotent]
     Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken);
 }
