@@ -39,7 +39,8 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
         await _writer.Registers.Get<string>("config/shop/name").DeleteAsync(cancellationToken: Token);
         await Eventually.TrueAsync(() => shop.CurrentValue.Name == "from the file", "the deletion has arrived");
         await WriteAsync("Shop/Stock", "many");
-        await LoggedAsync("failed to take it over");
+        await LoggedAsync("keeps its last good value of Shop:Stock");
+        Assert.Equal(0, shop.CurrentValue.Stock);
         await WriteAsync("Shop/Stock", "3");
         await Eventually.TrueAsync(() => host.Services.GetRequiredService<IConfiguration>()["Shop:Stock"] == "3", "the repair has arrived");
 
@@ -58,14 +59,52 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
         await _cluster.StartSiloAsync("silo-1");
         _writer = await _cluster.StartClientAsync();
         await WriteAsync("Mode", "blue");
+        await _writer.Registers.Get<string>("configs/Mode").WriteAsync("of another program", cancellationToken: Token);
         using var configuration = new ConfigurationManager();
 
-        configuration.AddClusterRegisters(_writer, "config/");
-        Assert.Equal("blue", configuration["mode"]);
+        configuration.AddClusterRegisters(_writer, "config");
+        Assert.Equal([new("Mode", "blue")], configuration.AsEnumerable());
         configuration.Sources.Insert(0, new Microsoft.Extensions.Configuration.Memory.MemoryConfigurationSource());
         await WriteAsync("Mode", "green");
 
         await Eventually.TrueAsync(() => configuration["mode"] == "green", "the change has arrived");
+
+        await using var services = new ServiceCollection().Configure<Shop>(configuration).BuildServiceProvider();
+        var shop = services.GetRequiredService<IOptionsMonitor<Shop>>();
+        await WriteAsync("Stock", "1O");
+        await WriteAsync("Name", "Ada's");
+        await Eventually.TrueAsync(() => configuration["Name"] == "Ada's" && configuration["Stock"] is null, "only the good value stays");
+        Assert.Equal(0, shop.CurrentValue.Stock);
+    }
+
+    [LongFact]
+    public async Task BadValues_AreHeldBack_WhileOtherChangesArrive()
+    {
+        await _cluster.StartSiloAsync("silo-1");
+        _writer = await _cluster.StartClientAsync();
+        await Task.WhenAll(WriteAsync("Stock", "10"), WriteAsync("Discount", 0.25));
+        var host = await _cluster.StartHostAsync(builder =>
+        {
+            builder.Services.AddCluster(builder.Configuration).AddOptions<Shop>().Bind(builder.Configuration)
+                .Validate(shop => shop.Discount * shop.Stock < 5);
+            builder.AddClusterConfiguration("config/");
+        });
+
+        await WriteAsync("Stock", "1O");
+        await WriteAsync("Discount", 0.75);
+        await WriteAsync("Name", "Ada's");
+        await Eventually.TrueAsync(() => host.Services.GetRequiredService<IConfiguration>()["Name"] == "Ada's", "the change has arrived");
+        Assert.Equal((10, 0.25), Read());
+
+        await WriteAsync("Stock", "2");
+        await Eventually.TrueAsync(() => Read() == (2, 0.75), "the values that fit together have arrived");
+
+        (int, double) Read()
+        {
+            using var request = host.Services.CreateScope();
+            var shop = request.ServiceProvider.GetRequiredService<IOptionsSnapshot<Shop>>().Value;
+            return (shop.Stock, shop.Discount);
+        }
     }
 
     private Task WriteAsync<T>(string key, T value) => _writer.Registers.Get<T>($"config/{key}").WriteAsync(value).AsTask();

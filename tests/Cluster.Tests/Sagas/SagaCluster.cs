@@ -25,16 +25,28 @@ public sealed class SagaCluster : IAsyncLifetime
     public static ISiloBuilder Configure(ISiloBuilder silo) => silo
         .AddSaga<ScriptedSaga>().AddSaga<ScriptedSagaTwo>().AddSaga<ScriptedTransfer>().AddSaga<ForgottenSaga>().AddSaga<TwoRegistersSaga>()
         .AddSaga<BasketSaga>().AddSaga<WaitingSaga>().AddSaga<ParentSaga>().AddSaga<SeatSaga>().AddSaga<LateSeatSaga>().AddSaga<GuestSaga>()
-        .AddOutboxHandler<Letter, LetterBox>();
+        .AddSaga<PlainSaga>().AddOutboxHandler<Letter, LetterBox>();
 
     public async ValueTask InitializeAsync()
     {
-        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, silo => Configure(silo), MaxWait)));
+        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, silo => ConfigureUnevenly(silo, name), MaxWait)));
         Client = await Cluster.StartClientAsync(settings: MaxWait);
         await Eventually.TrueAsync(() => Silos.All(IsSettled), "all three silos hold all registers");
     }
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+    /// <summary>The last silo has a newer build, as during a rollout.</summary>
+    private static void ConfigureUnevenly(ISiloBuilder silo, string name)
+    {
+        Configure(silo).AddOutboxHandler<Parcel, BaseDesk>().AddOutboxHandler<IShipment, InterfaceDesk>()
+            .AddOutboxHandler<FragileParcel, InterfaceDesk>().Services.AddScoped<IOutboxHandler<Parcel>, ContainerDesk>();
+        if (name != Names[^1])
+            return;
+
+        silo.AddSaga<NewcomerSaga>().AddSaga<NewbornSaga>()
+            .AddOutboxHandler<IRare, TelegramDesk>().AddOutboxHandler<IShipment, RemoteDesk>();
+    }
 
     private static bool IsSettled(IHost silo) =>
         silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map

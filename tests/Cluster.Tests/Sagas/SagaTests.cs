@@ -92,6 +92,22 @@ public sealed partial class SagaTests(SagaCluster cluster)
     }
 
     [Fact]
+    public async Task Step_WithTheDefaultOptions_NeedsAttentionWhileItFails_AndARefusalEndsIt()
+    {
+        var (id, script) = New();
+        var isBack = new TaskCompletionSource();
+        script.On("one", _ => throw (isBack.Task.IsCompleted ? new SagaStepRefusedException("No.") : new IOException("No database.")));
+        var saga = await Sagas.StartAsync("plain", id, new Play { Script = id }, Token);
+
+        var stuck = await saga.WatchAsync(Token).FirstAsync(status => status.NeedsAttention || status.IsFinal, Token);
+        Assert.Equal((SagaState.Running, "IOException: No database."), (stuck.State, stuck.Steps[0].Error));
+        isBack.SetResult();
+
+        var end = await saga.WaitAsync(Token);
+        Assert.Equal((SagaState.Compensated, "one: No.", false), (end.State, end.Failure, end.NeedsAttention));
+    }
+
+    [Fact]
     public async Task Step_RefusedAtOnce_IsNotUndone()
     {
         var (id, script) = New();

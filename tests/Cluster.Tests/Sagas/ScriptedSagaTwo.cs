@@ -16,3 +16,11 @@ public sealed class ScriptedSagaTwo : Saga<Play>
             options.Timeout = TimeSpan.FromMilliseconds(500);
         });
 }
+
+/// <summary>A saga whose step has the default options.</summary>
+public sealed class PlainSaga : Saga<Play>
+{
+    public override string Name => "plain";
+
+    protected override void Define(SagaBuilder<Play> saga) => saga.Step("one", ScriptedSaga.Run);
+}

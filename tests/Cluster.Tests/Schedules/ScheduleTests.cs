@@ -109,6 +109,9 @@ public sealed class ScheduleTests : IAsyncDisposable
         {
             (valid with { Name = "a b" }, "cannot be the name"),
             (valid with { Cron = "61 * * * *" }, "is not a cron expression"),
+            (valid with { Cron = "0 9 1 * MON" }, "crontab"),
+            (valid with { Cron = "0 0 9 ? * 2" }, "Quartz"),
+            (valid with { Cron = "H 9 * * *" }, "is not a cron expression"),
             (valid with { Cron = "0 0 30 2 *" }, "would never run"),
             (valid with { TimeZone = "Mars/Olympus" }, "is unknown"),
             (valid with { Sql = null }, "either a Saga or"),
@@ -129,6 +132,21 @@ public sealed class ScheduleTests : IAsyncDisposable
         Assert.All(all, one => Assert.Equal(ScheduleRunState.Failed, one.Runs[0].State));
         Assert.Contains("missing", all[0].Runs[0].Message, StringComparison.Ordinal);
         Assert.Contains("Too dark.", all[1].Runs[0].Message, StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task AmbiguousExpression_ThatIsStored_KeepsItsMeaning_AndCanBeSetAgain()
+    {
+        IServiceProvider silo = null!;
+        await StartAsync(1, builder => builder.AddStartupTask((services, _) => Task.FromResult(silo = services)));
+        var stored = new ScheduleDefinition("old", "0 9 1 * MON") { Sql = "DELETE FROM missing" };
+        await silo.GetRequiredService<ScheduleStore>().SetAsync(stored, "/", Token);
+
+        await Schedules.SetAsync(stored, Token);
+
+        var next = Assert.Single(await Schedules.ListAsync(Token)).NextAt!.Value;
+        Assert.Equal((1, DayOfWeek.Monday), (next.Day, next.DayOfWeek));
+        await Assert.ThrowsAsync<ArgumentException>(() => Schedules.SetAsync(stored with { Cron = "0 9 2 * MON" }, Token));
     }
 
     private async Task StartAsync(int silos, Action<ISiloBuilder>? configure = null) => _cluster = await LocalCluster.StartAsync(
