@@ -1,6 +1,7 @@
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
 
 namespace Cluster.Tests.Sagas;
 
@@ -38,6 +39,24 @@ public sealed class ServiceLifetimeTests
         var refusal = Assert.Throws<ClusterException>(root.GetRequiredService<OutboxRoute>);
 
         Assert.Contains("would share its scoped service Session", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Handler_OfAllTypes_IsFoundOnce_ButNotForClustersOwnMessages()
+    {
+        var services = new ServiceCollection().AddLogging().AddSerializer().AddSingleton(TimeProvider.System)
+            .AddScoped(typeof(IOutboxHandler<>), typeof(Audit<>));
+        using var root = services.BuildServiceProvider(validateScopes: true);
+        var handlers = ActivatorUtilities.CreateInstance<OutboxHandlers>(root, services);
+
+        Assert.Equal([typeof(Audit<FragileParcel>).ToString()], handlers.NamesFor(typeof(FragileParcel)));
+        Assert.Empty(handlers.NamesFor(typeof(CommittedStart)));
+    }
+
+    private sealed class Audit<TMessage> : IOutboxHandler<TMessage>
+        where TMessage : class
+    {
+        public Task HandleAsync(TMessage message, string key, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Session : IAsyncDisposable

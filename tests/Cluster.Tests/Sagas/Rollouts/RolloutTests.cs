@@ -1,6 +1,8 @@
 using Cluster.Sagas;
 using Cluster.Silo.Transactions.Outbox;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Core.Internal;
+using Orleans.Runtime.Placement;
 
 namespace Cluster.Tests.Sagas;
 
@@ -31,6 +33,22 @@ public sealed class RolloutTests(SagaCluster cluster)
         Assert.Contains(await cluster.Sagas.ListKindsAsync(Token), kind => kind.Name == nameof(NewcomerSaga));
 
         Task<SagaHandle> StartAsync(string id) => cluster.Sagas.StartAsync(nameof(NewcomerSaga), id, new Play { Script = id }, Token);
+    }
+
+    [Fact]
+    public async Task Saga_ThatIsActivatedWithoutItsCode_MovesToIt()
+    {
+        var script = Script.Of(_id).On("born", (number, token) => number == 1 ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask);
+        var saga = await cluster.Sagas.StartAsync("newborn", _id, new Play { Script = _id }, Token);
+        await Eventually.TrueAsync(() => script.Count("born") == 1, "the step runs");
+        var old = cluster.Silos[0].Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, old);
+        await cluster.Client.Grains.GetGrain<ISagaGrain>(_id).AsReference<IGrainManagementExtension>().MigrateOnIdle();
+
+        // The hint stays, so an activation that only ends would return to the same silo.
+        Assert.Equal(SagaState.Completed, (await saga.WaitAsync(Token)).State);
+        Assert.Equal(2, script.Count("born"));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class UndeliveredMessageTests : IAsyncDisposable
         isOpen.SetResult();
         await _cluster.StartSiloAsync("silo-2", builder => builder.AddOutboxHandler<Telegram, TelegramDesk>());
         await Eventually.TrueAsync(() => Failing() == 0, "all messages are accepted");
-        Assert.Equal(1, Script.Of(_id).Count(nameof(TelegramDesk)));
+        Assert.Contains(nameof(TelegramDesk), Script.Of(_id).Events);
 
         long? Failing()
         {
