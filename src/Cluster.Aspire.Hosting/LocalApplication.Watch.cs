@@ -11,6 +11,7 @@ internal sealed partial class LocalApplication
     {
         await foreach (var change in _notifications.WatchAsync(stoppingToken))
         {
+            _latest[change.ResourceId] = change;
             if (change.Resource.Name == AspireDashboard)
                 AspireDashboardUrl ??= change.Snapshot.Urls.FirstOrDefault(url => url.Name is "http" or "https")?.Url;
             else if (_resources.FirstOrDefault(resource => resource.Resource == change.Resource) is { } resource)

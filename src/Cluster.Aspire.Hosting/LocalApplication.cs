@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Logs;
 using Microsoft.Extensions.Hosting;
@@ -18,6 +19,9 @@ internal sealed partial class LocalApplication : ControlledApplication
     private readonly ILogger<LocalApplication> _logger;
     private readonly IReadOnlyList<ShownResource> _resources;
     private readonly IReadOnlyList<SiloGroup> _groups;
+
+    /// <summary>The last event of each replica of each resource, by its ID.</summary>
+    private readonly ConcurrentDictionary<string, ResourceEvent> _latest = new(StringComparer.Ordinal);
 
     public LocalApplication(
         LocalRun run,
@@ -109,18 +113,19 @@ internal sealed partial class LocalApplication : ControlledApplication
         }
     }
 
-    /// <summary>Stops a client, even one that the control API does not list, and waits for its process to exit.</summary>
-    public async Task StopClientAsync(IResource client, CancellationToken cancellationToken)
+    /// <summary>
+    /// Stops every replica of some resources, even of those that the control API does not list. Returns when their processes have exited,
+    /// or after the timeout, so that one process cannot block the shutdown of the others.
+    /// </summary>
+    public async Task StopAllAsync(IReadOnlyCollection<IResource> resources, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (client.HasAnnotationOfType<ShownAnnotation>())
-        {
-            await StopAsync(client, cancellationToken);
-        }
-        else if (_notifications.TryGetCurrentState(client.Name, out var now) && now.Snapshot.State?.Text == KnownResourceStates.Running
-            && (await _commands.ExecuteCommandAsync(client, KnownResourceCommands.StopCommand, cancellationToken)).Success)
-        {
-            await _notifications.WaitForResourceAsync(client.Name, KnownResourceStates.TerminalStates, cancellationToken);
-        }
+        foreach (var shown in _resources.Where(known => resources.Contains(known.Resource)))
+            shown.IsWanted = false;
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        var replicas = _latest.Values.Where(now => resources.Contains(now.Resource) && HasProcess(now.Snapshot));
+        await Task.WhenAll(replicas.Select(replica => StopReplicaAsync(replica, limit.Token)));
     }
 
     protected override Task StartOneAsync(string name) => StartAsync(Find(name)!.Resource, _lifetime.ApplicationStopping);
@@ -128,6 +133,32 @@ internal sealed partial class LocalApplication : ControlledApplication
     protected override Task StopOneAsync(string name) => StopAsync(Find(name)!.Resource, CancellationToken.None);
 
     protected override bool IsInGroup(string name, string group) => Find(name)?.Shown.Group == group;
+
+    private static bool HasProcess(CustomResourceSnapshot snapshot) =>
+        snapshot.State?.Text is "Running" or "Stopping" || snapshot is { State.Text: "Starting", StartTimeStamp: not null };
+
+    /// <summary>Aspire finds a replica only by its own ID, and a wait for the resource's name ends with the first replica.</summary>
+    private async Task StopReplicaAsync(ResourceEvent replica, CancellationToken cancellationToken)
+    {
+        var id = replica.ResourceId;
+        try
+        {
+            var result = await _commands.ExecuteCommandAsync(id, KnownResourceCommands.StopCommand, cancellationToken)
+                .WaitAsync(cancellationToken);
+            if (!result.Success)
+            {
+                LogNotStopped(id, result.Message);
+                return;
+            }
+
+            await _notifications.WaitForResourceAsync(
+                replica.Resource.Name, now => now.ResourceId == id && !HasProcess(now.Snapshot), cancellationToken);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            LogNotStopped(id, "It did not exit in time.");
+        }
+    }
 
     private ShownResource? Find(string name) => _resources.FirstOrDefault(resource => resource.Name == name);
 
@@ -138,4 +169,7 @@ internal sealed partial class LocalApplication : ControlledApplication
 
     [LoggerMessage(LogLevel.Error, "{Resource} could not be started: {Reason}")]
     private partial void LogNotStarted(string resource, string? reason);
+
+    [LoggerMessage(LogLevel.Warning, "{Resource} could not be stopped, and ends with the AppHost. {Reason}")]
+    private partial void LogNotStopped(string resource, string? reason);
 }

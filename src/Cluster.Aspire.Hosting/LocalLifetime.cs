@@ -18,8 +18,11 @@ internal sealed class LocalLifetime(
     AppHostOptions? options = null)
     : IHostedLifecycleService, IDisposable
 {
-    /// <summary>Allows 30 s for silos to drain, plus Aspire's own cleanup.</summary>
+    /// <summary>Allows for the clients, then the silos, and then Aspire's own cleanup.</summary>
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(90);
+
+    private static readonly TimeSpan ClientsTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SilosTimeout = TimeSpan.FromSeconds(40);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -92,9 +95,9 @@ internal sealed class LocalLifetime(
             _console!.WriteLine("Stopping; silos drain first. Press Ctrl+C again to stop immediately.");
         }
 
-        var clients = model.Resources.OfType<ClusterResource>().SelectMany(cluster => cluster.Clients).Distinct();
-        await Task.WhenAll(clients.Select(client => application.StopClientAsync(client, cancellationToken)));
-        await Task.WhenAll(Silos.Select(silo => application.StopAsync(silo, cancellationToken)));
+        var clients = model.Resources.OfType<ClusterResource>().SelectMany(cluster => cluster.Clients);
+        await application.StopAllAsync([.. clients], ClientsTimeout, cancellationToken);
+        await application.StopAllAsync([.. Silos], SilosTimeout, cancellationToken);
     }
 
     private async Task CloseAsync()
