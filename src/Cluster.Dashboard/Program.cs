@@ -33,6 +33,7 @@ app.UseMiddleware<SecurityHeadersMiddleware>();
 app.UseMiddleware<SameOriginMiddleware>();
 app.UseAuthentication();
 app.UseAuthorization();
+app.UseSignOuts();
 app.UseAntiforgery();
 app.UseMiddleware<OrleansPagesMiddleware>();
 app.UseMiddleware<UnknownParametersMiddleware>();

@@ -1,4 +1,5 @@
 extern alias client;
 
-// Cluster.PgWire has a copy of this type too.
+// Cluster.PgWire has copies of these types too.
+global using Disk = client::Cluster.Shared.Disk;
 global using SqlText = client::Cluster.Sql.Protocol.SqlText;

@@ -1,11 +1,10 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromium) : IClassFixture<LoneDashboard>
+public sealed class SignInTests(LoneDashboard dashboard, Chromium chromium) : IClassFixture<LoneDashboard>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -72,8 +71,12 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
         await own.StartAsync("another-token-of-some-length");
         Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.OK), (await StatusAsync(shared), await StatusAsync(viewer)));
 
+        using var elsewhere = await SignInAsync(own, LoneDashboard.ViewersToken);
         (await viewer.PostAsync("/sign-out", null, Cancel)).EnsureSuccessStatusCode();
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(viewer));
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.OK), (await StatusAsync(viewer), await StatusAsync(elsewhere)));
+
+        await own.StartAsync(LoneDashboard.Token);
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.OK), (await StatusAsync(viewer), await StatusAsync(elsewhere)));
 
         static async Task<HttpStatusCode> StatusAsync(HttpClient browser) => (await browser.GetAsync("/api/health", Cancel)).StatusCode;
     }
@@ -89,6 +92,10 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
         // A cookie goes to every port of its host.
         using var browser = await SignInAsync(first, LoneDashboard.Token);
         Assert.Equal(HttpStatusCode.OK, (await browser.GetAsync($"{second.Url}/api/health", Cancel)).StatusCode);
+
+        // Without their cluster, these dashboards can neither record a sign-out nor rule one out.
+        Assert.Equal(HttpStatusCode.Forbidden, (await browser.PostAsync("/api/locks/x/acquire", null, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await browser.PostAsync("/sign-out", null, Cancel)).StatusCode);
 
         second.Variables[Key] = new('b', 32);
         await second.InitializeAsync();
@@ -117,20 +124,7 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
         await Expect(other.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
     }
 
-    /// <summary>Signs in, and returns a client with the session cookie.</summary>
-    private static async Task<HttpClient> SignInAsync(LoneDashboard dashboard, string token)
-    {
-        var browser = new HttpClient { BaseAddress = dashboard.Http.BaseAddress };
-        var fields = HiddenField().Matches(await browser.GetStringAsync("/sign-in", Cancel))
-            .ToDictionary(field => field.Groups[1].Value, field => field.Groups[2].Value);
-        fields["Token"] = token;
-        using var form = new FormUrlEncodedContent(fields);
-        (await browser.PostAsync("/sign-in", form, Cancel)).EnsureSuccessStatusCode();
-        return browser;
-    }
-
-    [GeneratedRegex("type=\"hidden\" name=\"([^\"]+)\" value=\"([^\"]*)\"")]
-    private static partial Regex HiddenField();
+    private static Task<HttpClient> SignInAsync(LoneDashboard dashboard, string token) => KeptCookie.SignInAsync(dashboard.Url, token);
 
     private async Task<string> PageAsync(string path, string token) =>
         await (await dashboard.GetAsync(path, token)).EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancel);

@@ -4,6 +4,7 @@ using System.Text.Encodings.Web;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
@@ -14,7 +15,7 @@ namespace Cluster.Dashboard.Access;
 /// 127.0.0.1 (DNS rebinding).
 /// </summary>
 internal sealed class AccessHandler(
-    IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, AccessUsers users)
+    IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, AccessUsers users, ISignOuts signOuts)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, logger, encoder)
 {
     private const string Bearer = "Bearer ";
@@ -45,10 +46,9 @@ internal sealed class AccessHandler(
                 : AuthenticateResult.Fail(Oidc.Explain(jwt.Failure));
         }
 
-        return await Context.AuthenticateAsync(AccessScheme.Cookie) is { Principal: { } cookie }
-            && users.Find(cookie, Scheme.Name) is { } signedIn
-            ? Granted(signedIn)
-            : AuthenticateResult.NoResult();
+        // Style sheets and scripts are public, and must not wait for the cluster.
+        var isAsset = Context.GetEndpoint()?.Metadata.GetMetadata<StaticAssetDescriptor>() is not null;
+        return isAsset ? AuthenticateResult.NoResult() : await AuthenticateSessionAsync();
     }
 
     protected override async Task HandleChallengeAsync(AuthenticationProperties properties)
@@ -80,11 +80,25 @@ internal sealed class AccessHandler(
         var roles = Context.GetEndpoint()?.Metadata.OfType<IAuthorizeData>().Select(needed => needed.Roles)
             .LastOrDefault(needed => needed is not null);
         var name = Context.User.Identity?.Name;
-        var remedy = AccessUsers.IsOfProvider(Context.User)
-            ? AccessUsers.WhyNoRole(Context.User) ?? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
-            : $"Roles are set in {AccessOptions.Section}:Users:{name}:Roles.";
+        var remedy = AccessUsers.WhyNoRole(Context.User) ?? (AccessUsers.IsOfProvider(Context.User)
+            ? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
+            : $"Roles are set in {AccessOptions.Section}:Users:{name}:Roles.");
         var role = roles?.Replace(",", " or ", StringComparison.Ordinal) ?? AccessRoles.Viewer;
         return RefuseAsync(StatusCodes.Status403Forbidden, $"This requires the role {role}, which {name} does not have. {remedy}");
+    }
+
+    private async Task<AuthenticateResult> AuthenticateSessionAsync()
+    {
+        var cookie = await Context.AuthenticateAsync(AccessScheme.Cookie);
+        if (Sessions.Of(cookie) is not { } session || users.Find(cookie.Principal!, Scheme.Name) is not { } user)
+            return AuthenticateResult.NoResult();
+
+        return await signOuts.ContainsAsync(session) switch
+        {
+            true => AuthenticateResult.NoResult(),
+            false => Granted(user),
+            null => Granted(AccessUsers.Unconfirmed(user)),
+        };
     }
 
     private Task RefuseAsync(int status, string detail) => Results.Problem(detail, statusCode: status).ExecuteAsync(Context);

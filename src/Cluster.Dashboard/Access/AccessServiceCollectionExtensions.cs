@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.Repositories;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
@@ -24,9 +25,12 @@ internal static class AccessServiceCollectionExtensions
                 cookie.Cookie.Name = "cluster-session";
                 cookie.Cookie.SameSite = SameSiteMode.Strict;
                 cookie.Cookie.HttpOnly = true;
-                cookie.ExpireTimeSpan = TimeSpan.FromDays(7);
+                cookie.ExpireTimeSpan = Sessions.Lifetime;
+                cookie.SlidingExpiration = false;
                 cookie.Events.OnSigningIn = signIn =>
                 {
+                    Sessions.Begin(signIn.Properties);
+
                     // A browser that comes from the provider's site would not send a strict cookie with the page that it returns to.
                     if (AccessUsers.IsOfProvider(signIn.Principal!))
                         signIn.CookieOptions.SameSite = SameSiteMode.Lax;
@@ -44,13 +48,23 @@ internal static class AccessServiceCollectionExtensions
         if (configuration[$"{AccessOptions.Section}:{nameof(AccessOptions.SessionKey)}"] is { } secret)
         {
             keys.DisableAutomaticKeyGeneration().AddKeyManagementOptions(options => options.XmlRepository = new SessionKeyRing(secret));
-        }
-        else if (configuration["CLUSTER_DATA"] is { Length: > 0 } folder)
-        {
-            // Keys are stored with the cluster's data, so that open pages and sign-ins survive a dashboard restart.
-            keys.PersistKeysToFileSystem(Directory.CreateDirectory(Path.Combine(folder, "dashboard")));
+            return services.AddSingleton<ISignOuts, RegisterSignOuts>();
         }
 
-        return services;
+        DirectoryInfo keyFolder;
+        if (configuration["CLUSTER_DATA"] is { Length: > 0 } folder)
+        {
+            // Keys are stored with the cluster's data, so that open pages and sign-ins survive a dashboard restart.
+            keyFolder = Directory.CreateDirectory(Path.Combine(folder, "dashboard"));
+            keys.PersistKeysToFileSystem(keyFolder);
+        }
+        else
+        {
+            // Without a home folder, ASP.NET Core keeps its keys in memory.
+            keyFolder = FileSystemXmlRepository.DefaultKeyStorageDirectory ?? Directory.CreateTempSubdirectory("cluster-sign-outs-");
+        }
+
+        return services.AddSingleton<ISignOuts>(
+            provider => new FileSignOuts(keyFolder.FullName, provider.GetRequiredService<TimeProvider>()));
     }
 }

@@ -49,7 +49,15 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         return user;
     }
 
-    /// <summary>Why the provider's claims gave a user no role, or null if they gave one.</summary>
+    /// <summary>Reduces a user to a viewer, because the session may have been signed out at another dashboard.</summary>
+    public static ClaimsPrincipal Unconfirmed(ClaimsPrincipal user) => new(new ClaimsIdentity(
+        [
+            .. user.Claims.Where(claim => claim.Type != ClaimTypes.Role || claim.Value == AccessRoles.Viewer),
+            new Claim(NoRoleClaim, "A session is a viewer's while the cluster cannot confirm it. Try again, or send a bearer token."),
+        ],
+        user.Identity!.AuthenticationType));
+
+    /// <summary>Why a user has lost roles or received none from the provider. Otherwise null.</summary>
     public static string? WhyNoRole(ClaimsPrincipal user) => user.FindFirstValue(NoRoleClaim);
 
     public static ClaimsPrincipal OfThisMachine(string scheme) => Principal(Local, AccessRoles.All, null, scheme);

@@ -80,7 +80,7 @@ document.addEventListener('click', event => {
     document.querySelector('main h1')?.focus();
 }, { capture: true });
 
-// A tab's live connection would outlast a sign-out in another tab, so reload it.
+// A tab would keep showing its data after a sign-out in another tab, so reload it.
 const signOuts = new BroadcastChannel('cluster-sign-out');
 signOuts.onmessage = () => location.reload();
 if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {

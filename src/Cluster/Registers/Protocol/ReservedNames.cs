@@ -21,10 +21,13 @@ internal static class ReservedNames
     /// <summary>Registers with the records of lock shards; the shard's number follows.</summary>
     public const string Locks = "cluster/lock-shards/";
 
+    /// <summary>Registers of the dashboard's sessions that have been signed out; the session's ID follows.</summary>
+    public const string SignOuts = "$signed-out/";
+
     private static readonly string[] OfSilos = [Participants, Sagas, SagaIndex, Locks];
 
     private static readonly string[] All =
-        [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, .. OfSilos];
+        [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, SignOuts, .. OfSilos];
 
     /// <summary>Whether a register is the platform's.</summary>
     public static bool Has(ReadOnlySpan<char> name) => Begins(name, All);
