@@ -50,7 +50,8 @@ public static class ClusterSiloBuilderExtensions
     /// <para>
     /// The silo fails to start without clustering and a grain storage named <c>Default</c>.
     /// <see cref="SqliteSiloBuilderExtensions.UseSqlite"/> configures both. Orleans options that your program sets, before or after this
-    /// call, take precedence.
+    /// call, take precedence. A silo that listens beyond loopback also needs <c>Cluster:Tls</c>, or <c>Cluster:Tls:Mode</c> set to
+    /// <c>Off</c>.
     /// </para>
     /// </remarks>
     public static ISiloBuilder AddCluster(this ISiloBuilder builder, Action<ClusterSiloOptions>? configure = null)
@@ -95,6 +96,12 @@ public static class ClusterSiloBuilderExtensions
         }
 
         services.AddSingleton<IConfigurationValidator, DefaultStorageValidator>();
+        if (!hasTls)
+        {
+            services.AddSingleton<IConfigurationValidator>(
+                provider => new OpenPortValidator(provider.GetRequiredService<IOptions<EndpointOptions>>(), builder.Configuration));
+        }
+
         services.TryAddSingleton(provider =>
         {
             var grains = provider.GetRequiredService<IGrainFactory>();
