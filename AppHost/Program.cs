@@ -17,7 +17,7 @@ if (builder.ExecutionContext.IsRunMode)
     if (!options.GetValue("no-tour", false))
     {
         var dashboard = builder.CreateResourceBuilder<ProjectResource>("dashboard");
-        builder.AddProject<Projects.Tour>("tour").WithReference(cluster).WithReference(dashboard).WaitFor(cluster).WaitFor(dashboard);
+        builder.AddProject<Projects.Tour>("tour").WithReference(cluster).WaitFor(cluster).WaitFor(dashboard);
     }
 }
 

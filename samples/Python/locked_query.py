@@ -2,7 +2,7 @@
 
     python3 locked_query.py http://localhost:PORT "SELECT 6 * 7 AS answer"
 
-Set CLUSTER_TOKEN if the dashboard asks for a token. Its user needs the role developer.
+For a local cluster, first run: eval "$(cluster env)". Otherwise set CLUSTER_TOKEN to the token of a user with the role developer.
 """
 
 import contextlib

@@ -229,9 +229,6 @@ static void WhatToTryNext()
     var bank = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", "..", "..", "..", "Bank"));
     if (File.Exists(Path.Combine(bank, "Bank.csproj")))
         Console.WriteLine($"  own grains    dotnet run --project {Quoted(bank)}");
-
-    if (Environment.GetEnvironmentVariable("services__dashboard__http__0") is { } dashboard)
-        Console.WriteLine($"  dashboard     {dashboard}");
 }
 
 // Quotes a path for the shell, if necessary.

@@ -40,6 +40,7 @@ public static class ClusterBuilderExtensions
 
         if (isRun)
         {
+            resource.Secret = LocalRun.Of(builder)!.Secret ?? "Off";
             builder.Services.AddHealthChecks().Add(new HealthCheckRegistration(
                 $"{name}_check", services => ActivatorUtilities.CreateInstance<SilosHealthCheck>(services), null, null));
             cluster.WithHealthCheck($"{name}_check");
@@ -183,6 +184,10 @@ public static class ClusterBuilderExtensions
             cluster.Resource.Annotations.OfType<WaitAnnotation>().ToList().ForEach(dashboard.Resource.Annotations.Add);
             return Task.CompletedTask;
         });
+
+        // The link in Aspire's dashboard signs in.
+        dashboard.WithUrlForEndpoint(
+            "http", url => (url.DisplayText, url.Url) = (url.Url, LocalRun.Of(builder)!.Control!.SignInLink(url.Url)));
 
         // With "--silos 3..6", the dashboard scales the silos with the load.
         if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["scaling"] is { Length: > 0 } range)

@@ -18,6 +18,9 @@ public sealed class ClusterResource : Resource, IResourceWithConnectionString, I
 
     internal string ClusterId { get; }
 
+    /// <summary>The value of <c>Cluster:Secret</c> on this machine. Null in a published cluster, which has TLS.</summary>
+    internal string? Secret { get; set; }
+
     /// <summary>The store of membership and reminders.</summary>
     internal Store? Membership { get; set; }
 
@@ -39,6 +42,9 @@ public sealed class ClusterResource : Resource, IResourceWithConnectionString, I
     {
         context.EnvironmentVariables["Orleans__ClusterId"] = ClusterId;
         context.EnvironmentVariables["Orleans__ServiceId"] = "cluster-platform";
+        if (Secret is not null)
+            context.EnvironmentVariables["Cluster__Secret"] = Secret;
+
         var membership = Checked(Membership);
         (membership with { Name = connectionName ?? membership.Name }).AddVariables(context, "Clustering");
     }

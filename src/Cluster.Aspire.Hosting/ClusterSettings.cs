@@ -6,7 +6,7 @@ internal static class ClusterSettings
     private static readonly string[] Shared =
     [
         "Orleans__", "ConnectionStrings__", "Cluster__Sagas__", "Cluster__Data__JobAssemblies", "Cluster__Files__MainFolder",
-        "Cluster__Stores__", "CLUSTER_DATA",
+        "Cluster__Stores__", "Cluster__Secret", "CLUSTER_DATA",
     ];
 
     /// <summary>The variables that differ for each silo.</summary>

@@ -60,7 +60,7 @@ internal sealed partial class LocalApplication : ControlledApplication
     public override IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
     [
         .. Statuses.Where(status => status.Name == "dashboard")
-            .SelectMany(status => status.Endpoints, (_, address) => ("Dashboard", address)),
+            .SelectMany(status => status.Endpoints, (_, address) => ("Dashboard", _run.Control!.SignInLink(address))),
         .. AspireDashboardUrl is { } url ? [("Aspire", url)] : Array.Empty<(string, string)>(),
     ];
 

@@ -37,7 +37,7 @@ internal sealed class LocalLifetime(
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         _control = new ControlServer(application);
-        run.Control = await _control.StartAsync(cancellationToken);
+        run.Control = await _control.StartAsync(cancellationToken) with { Secret = run.Secret };
         if (options is not null)
             OpenConsole(options);
 

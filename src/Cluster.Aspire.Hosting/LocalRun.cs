@@ -1,6 +1,7 @@
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Engine;
 using Cluster.LocalHosting.Logs;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PortAllocator = Cluster.LocalHosting.Processes.PortAllocator;
@@ -10,13 +11,17 @@ namespace Cluster.AspireHosting;
 /// <summary>One run of a cluster on this machine, and the data folder that it holds.</summary>
 internal sealed class LocalRun
 {
-    private LocalRun(string folder)
+    private LocalRun(string folder, IConfiguration configuration)
     {
         Folder = DataFolder.Open(folder);
+        Secret = Folder.ReadSecret(configuration);
         Logs = new LogStore(Folder.Logs, TimeProvider.System);
     }
 
     public DataFolder Folder { get; }
+
+    /// <summary>Null if the configuration turns the secret off.</summary>
+    public string? Secret { get; }
 
     public LogStore Logs { get; }
 
@@ -31,7 +36,7 @@ internal sealed class LocalRun
     /// <exception cref="LocalHosting.Processes.CannotStartException">Another AppHost holds the folder, or it cannot be written.</exception>
     public static LocalRun Open(IDistributedApplicationBuilder builder, string folder)
     {
-        var run = new LocalRun(folder);
+        var run = new LocalRun(folder, builder.Configuration);
 
         // Higher ports are allocated to silos and servers without Aspire's knowledge.
         builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeEnd"] ??= "19999";

@@ -88,7 +88,7 @@ internal sealed class ShownResource
             Endpoints = snapshot.Urls.Length == 0
                 ? Status.Endpoints
                 : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal))
-                    .Select(url => url.Url)],
+                    .Select(url => url.Url.Split("/login?")[0])], // Viewers see these, so they must not sign in.
             // Until the process runs, Aspire reports 0 or the ID of the previous process. Neither is safe to pass to kill.
             ProcessId = processId > 0 && hasProcess ? processId : null,
             StartedAt = snapshot.StartTimeStamp is { } started ? new DateTimeOffset(started.ToUniversalTime()) : null,

@@ -42,6 +42,7 @@ app.MapGroup("").AllowAnonymous().ExcludeFromDescription().MapDefaultEndpoints()
 app.MapStaticAssets().AllowAnonymous();
 app.MapMetrics().ExcludeFromDescription();
 app.MapOidcSignIn();
+app.MapSignInLink();
 app.MapSignOut();
 app.MapApi();
 app.MapOrleansDashboard(Urls.Orleans).RequireAuthorization(AccessScheme.Policy).ExcludeFromDescription();

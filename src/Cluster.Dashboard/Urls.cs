@@ -23,6 +23,7 @@ internal static class Urls
     // Routes begin with a slash.
     public const string SignIn = "/sign-in";
     public const string ProviderSignIn = "/sign-in/oidc";
+    public const string SignInLink = "/login";
     public const string SignOut = "/sign-out";
     public const string Error = "/error";
     public const string NotFound = "/not-found";

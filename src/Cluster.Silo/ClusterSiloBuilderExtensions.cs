@@ -89,6 +89,7 @@ public static class ClusterSiloBuilderExtensions
             services.AddRefusedSilo();
         }
 
+        SiloSecret.AddTo(builder);
         if (string.IsNullOrEmpty(builder.Configuration["UseTestClusterMembership"]))
         {
             // Orleans' TestCluster, which sets this key, adds its own clustering only if none is registered.

@@ -19,7 +19,7 @@ public static class SqliteSiloBuilderExtensions
     /// <summary>
     /// Stores all of the silo's data in one folder: membership, reminders and grain state in the SQLite file <c>cluster.db</c>, and
     /// registers next to it. Silos on this machine that use the same folder form one cluster, and listen on loopback only. A silo that has
-    /// neither a name nor ports configured is assigned its own.
+    /// neither a name nor ports configured is assigned its own. The silos admit only programs that can read the secret in the folder.
     /// </summary>
     /// <param name="builder">The silo builder. Also call <c>AddCluster()</c> on it, before or after this method.</param>
     /// <param name="folder">The data folder. It is created if it does not exist. Keep it for as long as you need the data.</param>
@@ -34,6 +34,7 @@ public static class SqliteSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton(_ => new SqliteClusterDatabase(connectionString));
         services.AddSingleton<IMembershipTable, SqliteMembershipTable>();
+        services.AddSingleton<SqliteMembership>();
         builder.AddReminders();
         services.AddSingleton<IReminderTable, SqliteReminderTable>();
         builder.AddGrainDatabase(new SqliteGrainDatabase("Default", connectionString));

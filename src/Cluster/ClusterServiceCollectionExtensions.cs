@@ -69,6 +69,7 @@ public static class ClusterServiceCollectionExtensions
             // Filters that the host adds later run inside this one, and see each attempt.
             client.AddOutgoingGrainCallFilter<FailoverFilter>();
             client.AddActivityPropagation();
+            SecretCheck.AddToClient(client);
             AddProtocolCheck(client.Services);
             MessageLimit.AddToClient(client.Services);
             AddOrleansDefaults(services);

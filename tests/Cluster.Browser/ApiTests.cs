@@ -213,14 +213,14 @@ public sealed class ApiTests(RunningCluster cluster)
     }
 
     [Fact]
-    public async Task Request_ThatNamesAnotherHost_IsRefused()
+    public async Task Request_WithoutTheSecret_IsRefused()
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, "api/silos");
-        request.Headers.Host = "rebound.example";
+        using var stranger = new HttpClient { BaseAddress = cluster.Http.BaseAddress };
+        await stranger.GetStringAsync($"login?t={RunningCluster.Secret}x", Cancel);
 
         Assert.Contains(
-            "Cluster:Dashboard:Token",
-            await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.Forbidden),
+            "CLUSTER_TOKEN in 'cluster env'",
+            await DetailAsync(await stranger.GetAsync("api/silos", Cancel), HttpStatusCode.Unauthorized),
             StringComparison.Ordinal);
     }
 

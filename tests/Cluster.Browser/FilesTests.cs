@@ -27,6 +27,7 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
 
         // A new connection has small buffers, so the dashboard cannot have sent the whole file yet.
         using var reader = new HttpClient { BaseAddress = cluster.Http.BaseAddress };
+        reader.DefaultRequestHeaders.Authorization = cluster.Http.DefaultRequestHeaders.Authorization;
         using var download = await reader.GetAsync(url, HttpCompletionOption.ResponseHeadersRead, Cancel);
         Assert.Equal(HttpStatusCode.OK, await SendAsync(cluster.Http, "PUT", url, ""));
         await Assert.ThrowsAsync<HttpRequestException>(() => download.Content.ReadAsByteArrayAsync(Cancel));

@@ -91,7 +91,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Held held;
         await using (var first = await cluster.AnotherDashboardAsync([]))
         {
-            using var http = first.Client(null);
+            using var http = first.Client(RunningCluster.Secret);
             held = await HoldAsync(http, "http/killed", new { waitSeconds = 60 });
         }
 

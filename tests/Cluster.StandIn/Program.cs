@@ -10,7 +10,7 @@ switch (Environment.GetEnvironmentVariable("OTEL_SERVICE_NAME"))
         await Service.RunAsync();
         return 0;
     case "tour":
-        Console.WriteLine($"the tour sees {Environment.GetEnvironmentVariable("services__dashboard__http__0")}");
+        Console.WriteLine($"the tour sees {Environment.GetEnvironmentVariable("Orleans__ServiceId")}");
         return 0;
     default:
         var program = typeof(Service).Assembly.Location;

@@ -26,7 +26,7 @@ internal static class DashboardRead
             using var control = new ControlClient(appHost);
             var dashboard = (await control.GetResourcesAsync(deadline.Token)).FirstOrDefault(resource => resource.Name == "dashboard");
             return dashboard is { State: ResourceState.Running, Endpoints: [var address, ..] }
-                ? await AskAsync(address, name, deadline.Token)
+                ? await AskAsync(address, appHost.Secret, name, deadline.Token)
                 : null;
         }
         catch (Exception e) when (e is ControlException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
@@ -35,11 +35,13 @@ internal static class DashboardRead
         }
     }
 
-    private static async Task<RegisterValue<AnyValue>?> AskAsync(string address, string name, CancellationToken cancellationToken)
+    private static async Task<RegisterValue<AnyValue>?> AskAsync(
+        string address, string? secret, string name, CancellationToken cancellationToken)
     {
         try
         {
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false });
+            http.DefaultRequestHeaders.Authorization = secret is null ? null : new("Bearer", secret);
             using var answer = await http.GetAsync($"{address.TrimEnd('/')}/api/registers/{Uri.EscapeDataString(name)}", cancellationToken);
             using var json = JsonDocument.Parse(await answer.Content.ReadAsByteArrayAsync(cancellationToken));
             var read = json.RootElement;

@@ -1,4 +1,5 @@
 using Cluster.Cli.Json;
+using Cluster.Shared;
 using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Cli.Resources;
@@ -57,7 +58,13 @@ internal sealed class EnvCommand : CliCommand
         var wanted = context.Location.SiloConfiguration().AsEnumerable()
             .Where(pair =>
                 pair.Value is not null && Array.Exists(Sections, section => pair.Key.StartsWith(section, StringComparison.Ordinal)));
-        return new SortedDictionary<string, string>(
+        var variables = new SortedDictionary<string, string>(
             wanted.ToDictionary(pair => pair.Key.Replace(":", "__"), pair => pair.Value!), StringComparer.Ordinal);
+
+        // The bearer token for curl, and the password for psql. Setting PGPASSWORD would send it to the user's other servers too.
+        if (variables.TryGetValue("Cluster__Secret", out var secret) && !SecretFile.IsOff(secret))
+            variables["CLUSTER_TOKEN"] = secret;
+
+        return variables;
     }
 }

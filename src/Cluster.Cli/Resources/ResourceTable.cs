@@ -35,6 +35,12 @@ internal static class ResourceTable
         return table;
     }
 
+    /// <summary>The line with the address that signs in to the dashboard. Null if the table's address is enough.</summary>
+    public static string? SignInLine(ControlInfo? appHost, IReadOnlyList<ResourceStatus> resources) =>
+        appHost is { Secret: not null } && resources.FirstOrDefault(r => r.Name == "dashboard") is { Endpoints: [var address, ..] }
+            ? $"Dashboard: {appHost.SignInLink(address)}"
+            : null;
+
     private static Style StyleOf(ResourceState state) => state switch
     {
         ResourceState.Running => new Style(Color.Green),

@@ -61,10 +61,7 @@ internal sealed class StatusCommand : CliCommand
         await context.Terminal.LiveOutputConsole().Live(new Text("")).StartAsync(async live =>
         {
             do
-            {
-                live.UpdateTarget(
-                    new Cropped(Render(await ReadAsync(control, silos, cancellationToken), context.Terminal.Time.GetUtcNow())));
-            }
+                live.UpdateTarget(new Cropped(Render(context, await ReadAsync(control, silos, cancellationToken))));
             while (await timer.WaitForNextTickAsync(cancellationToken));
         });
     }
@@ -88,17 +85,21 @@ internal sealed class StatusCommand : CliCommand
         else if (context.Json)
             context.WriteDocument(status, CliJson.Documents.StatusDocument);
         else
-            context.Terminal.OutputConsole().Write(Render(status, context.Terminal.Time.GetUtcNow()));
+            context.Terminal.OutputConsole().Write(Render(context, status));
     }
 
-    private static Rows Render(StatusDocument status, DateTimeOffset now)
+    private static Rows Render(CommandContext context, StatusDocument status)
     {
+        var now = context.Terminal.Time.GetUtcNow();
         var rows = new List<IRenderable>();
         if (status is { AppHost: { } appHost, Resources: { } resources })
         {
             rows.Add(new Text(
                 $"AppHost {appHost.Url}, process {appHost.ProcessId}, up {Duration.Format(now - appHost.StartedAt)}, data in "
                 + $"{appHost.DataFolder}"));
+            if (ResourceTable.SignInLine(context.Location.AppHost, resources) is { } signIn)
+                rows.Add(new Text(signIn));
+
             rows.Add(new Text(""));
             rows.Add(ResourceTable.Create(resources, now));
             rows.Add(new Text(""));

@@ -39,6 +39,10 @@ internal sealed class AppHostStart(
         var time = context.Terminal.Time;
         var started = time.GetTimestamp();
         var logFile = Path.Combine(Directory.CreateDirectory(Path.Combine(dataFolder, "logs")).FullName, "console.log");
+
+        // The output has the addresses that sign in.
+        Disk.Delete(logFile);
+        await Disk.CreatePrivate(logFile).DisposeAsync();
         using var process = AppHostProcess.StartDetached(assembly, workingDirectory, arguments, _command, logFile);
         try
         {
@@ -52,7 +56,7 @@ internal sealed class AppHostStart(
                 timeout - time.GetElapsedTime(started),
                 time,
                 cancellationToken);
-            Report(new UpDocument(AppHostDocument.From(info), resources, logFile, time.GetElapsedTime(started).TotalSeconds));
+            Report(info, new UpDocument(AppHostDocument.From(info), resources, logFile, time.GetElapsedTime(started).TotalSeconds));
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -100,7 +104,7 @@ internal sealed class AppHostStart(
         }
     }
 
-    private void Report(UpDocument document)
+    private void Report(ControlInfo info, UpDocument document)
     {
         if (context.Json)
         {
@@ -112,6 +116,9 @@ internal sealed class AppHostStart(
         context.WriteLine();
         var command = CommandText.WithData(_command, document.AppHost.DataFolder, context.Terminal.WorkingDirectory);
         context.WriteLine($"Up after {document.ElapsedSeconds:0.0} s (process {document.AppHost.ProcessId}).");
+        if (ResourceTable.SignInLine(info, document.Resources) is { } signIn)
+            context.WriteLine(signIn);
+
         context.WriteLine($"To check it: {command} status");
         context.WriteLine($"To stop it: {command} down");
     }

@@ -10,9 +10,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// Authenticates each request. If tokens or a provider are configured, a request needs a bearer token or a sign-in cookie. Otherwise it
-/// must come from this machine and have a local Host header. This keeps a web page from reaching the dashboard by resolving its own name to
-/// 127.0.0.1 (DNS rebinding).
+/// Authenticates each request. If there are tokens, a provider or a cluster's secret, a request needs a bearer token or a sign-in cookie.
+/// Otherwise it must come from this machine and have a local Host header. This keeps a web page from reaching the dashboard by resolving
+/// its own name to 127.0.0.1 (DNS rebinding).
 /// </summary>
 internal sealed class AccessHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, AccessUsers users, ISignOuts signOuts)
@@ -22,6 +22,9 @@ internal sealed class AccessHandler(
 
     /// <summary>ASP.NET Core replaces an <c>X-Forwarded-</c> header that it has applied with an <c>X-Original-</c> header.</summary>
     private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP"];
+
+    private string TokenSource =>
+        users.HasSecret ? "the cluster's secret (CLUSTER_TOKEN in 'cluster env')" : "the token of Cluster:Dashboard:Token";
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
@@ -38,7 +41,7 @@ internal sealed class AccessHandler(
                 return Granted(user);
 
             if (!users.TakesProviderTokens)
-                return AuthenticateResult.Fail("The bearer token matches neither Cluster:Dashboard:Token nor a user's token.");
+                return AuthenticateResult.Fail($"The token is neither {TokenSource} nor a user's token.");
 
             var jwt = await Context.AuthenticateAsync(Oidc.Bearer);
             return jwt.Succeeded
@@ -70,7 +73,7 @@ internal sealed class AccessHandler(
             var detail = users.TakesProviderTokens
                 ? (await HandleAuthenticateOnceSafeAsync()).Failure?.Message
                     ?? $"Send an access token of {OidcOptions.Section}:Authority, or a user's token: Authorization: Bearer <token>."
-                : "Send the token of Cluster:Dashboard:Token: Authorization: Bearer <token>.";
+                : $"Send {TokenSource}: Authorization: Bearer <token>.";
             await RefuseAsync(StatusCodes.Status401Unauthorized, detail);
         }
     }

@@ -9,8 +9,8 @@ internal sealed class AccessOptions
 
     /// <summary>
     /// A shared secret of at least 16 characters that grants every role and has no user name. Browser users enter it once on the sign-in
-    /// page, and programs send it as a bearer token. If this, <see cref="Users"/> and <see cref="Oidc"/> are all unset, the dashboard
-    /// serves only requests that come from this machine and are addressed to it.
+    /// page, and programs send it as a bearer token. If this, <see cref="Users"/> and <see cref="Oidc"/> are all unset and the cluster
+    /// has no secret, the dashboard serves only requests that come from this machine and are addressed to it.
     /// </summary>
     public string? Token { get; set; }
 

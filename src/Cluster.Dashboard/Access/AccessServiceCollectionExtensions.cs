@@ -22,7 +22,10 @@ internal static class AccessServiceCollectionExtensions
             .AddScheme<AuthenticationSchemeOptions, AccessHandler>(AccessScheme.Name, null)
             .AddCookie(AccessScheme.Cookie, cookie =>
             {
-                cookie.Cookie.Name = "cluster-session";
+                // A browser sends a cookie to every port of its host, so two local clusters would sign each other out.
+                cookie.Cookie.Name = configuration[SecretFile.Key] is { Length: >= SecretFile.SecretLength } own
+                    ? $"cluster-session-{AccessUsers.Digest(own)[..8]}"
+                    : "cluster-session";
                 cookie.Cookie.SameSite = SameSiteMode.Strict;
                 cookie.Cookie.HttpOnly = true;
                 cookie.ExpireTimeSpan = Sessions.Lifetime;
@@ -31,8 +34,8 @@ internal static class AccessServiceCollectionExtensions
                 {
                     Sessions.Begin(signIn.Properties);
 
-                    // A browser that comes from the provider's site would not send a strict cookie with the page that it returns to.
-                    if (AccessUsers.IsOfProvider(signIn.Principal!))
+                    // A browser that comes from the provider's site or Aspire's would not send a strict cookie with the next page.
+                    if (AccessUsers.IsOfProvider(signIn.Principal!) || signIn.Request.Path == Urls.SignInLink)
                         signIn.CookieOptions.SameSite = SameSiteMode.Lax;
 
                     return Task.CompletedTask;

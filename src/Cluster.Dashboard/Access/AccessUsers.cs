@@ -1,17 +1,18 @@
 using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Text;
+using Cluster.Security;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
 
 /// <summary>Identifies users by token or sign-in cookie.</summary>
-internal sealed class AccessUsers(IOptions<AccessOptions> options)
+internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret secret)
 {
     /// <summary>The user name for the shared token.</summary>
     private const string SharedUser = "token";
 
-    /// <summary>The user name for local access without a token.</summary>
+    /// <summary>The user name for the owner of a local cluster, and for local access without a token.</summary>
     private const string Local = "local";
 
     /// <summary>Marks a configured user. Its value is a digest of the presented token.</summary>
@@ -20,15 +21,21 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// <summary>Holds a digest of the shared token, so that changing the token invalidates the cookie.</summary>
     private const string SharedTokenClaim = "cluster-shared-token";
 
+    /// <summary>Holds a digest of the cluster's secret, so that changing the secret invalidates the cookie.</summary>
+    private const string SecretClaim = "cluster-secret";
+
     /// <summary>Marks a provider's user. Holds a digest of the role settings, so that changing them invalidates the cookie.</summary>
     private const string ProviderClaim = "cluster-provider";
 
     private const string NoRoleClaim = "cluster-no-role";
 
     /// <summary>Whether local requests need no token.</summary>
-    public bool IsOpen => options.Value is { Token: null, Users.Count: 0, Oidc: null };
+    public bool IsOpen => !HasTokens && options.Value.Oidc is null;
 
-    public bool HasTokens => options.Value is not { Token: null, Users.Count: 0 };
+    public bool HasTokens => HasSecret || options.Value is not { Token: null, Users.Count: 0 };
+
+    /// <summary>Whether the cluster has a secret. The dashboard must then not admit those whom the silos refuse.</summary>
+    public bool HasSecret => secret.IsExpected;
 
     public bool HasProviderSignIn => options.Value.Oidc is { ClientId.Length: > 0 };
 
@@ -62,11 +69,15 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
 
     public static ClaimsPrincipal OfThisMachine(string scheme) => Principal(Local, AccessRoles.All, null, scheme);
 
+    /// <summary>The cluster's owner, if the token is the cluster's secret. Otherwise null.</summary>
+    public ClaimsPrincipal? FindOwner(string? token, string scheme) =>
+        secret.Find() is { } known && AccessScheme.Matches(token, known) ? OfOwner(known, scheme) : null;
+
     /// <summary>The user with this token, or null.</summary>
     public ClaimsPrincipal? Find(string? token, string scheme)
     {
         // Compare all tokens, so that timing reveals nothing.
-        ClaimsPrincipal? found = null;
+        var found = FindOwner(token, scheme);
         foreach (var (name, user) in options.Value.Users)
         {
             if (AccessScheme.Matches(token, user.Token!))
@@ -82,6 +93,8 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         var settings = options.Value;
         if (IsOfProvider(cookie))
             return settings.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null;
+        if (cookie.FindFirstValue(SecretClaim) is { } ofSecret)
+            return secret.Find() is { } known && Digest(known) == ofSecret ? OfOwner(known, scheme) : null;
         if (cookie.FindFirstValue(TokenClaim) is not { } digest)
             return settings.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null;
 
@@ -112,6 +125,9 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     private static ClaimsPrincipal Of(string name, AccessUser user, string scheme) =>
         Principal(name, [AccessRoles.Viewer, .. AccessRoles.Split(user.Roles)], new Claim(TokenClaim, Digest(user.Token!)), scheme);
 
+    private static ClaimsPrincipal OfOwner(string secret, string scheme) =>
+        Principal(Local, AccessRoles.All, new Claim(SecretClaim, Digest(secret)), scheme);
+
     private static ClaimsPrincipal OfSharedToken(string token, string scheme) =>
         Principal(SharedUser, AccessRoles.All, new Claim(SharedTokenClaim, Digest(token)), scheme);
 
@@ -126,5 +142,5 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     private static string Digest(OidcOptions oidc) => Digest(string.Join(
         '\n', [oidc.Authority, oidc.ClientId, oidc.RoleClaim, .. AccessRoles.All.Select(role => string.Join(',', oidc.ValuesFor(role)))]));
 
-    private static string Digest(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)))[..16];
+    public static string Digest(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)))[..16];
 }

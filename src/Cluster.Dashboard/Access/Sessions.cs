@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Mvc;
 
 namespace Cluster.Dashboard.Access;
 
@@ -19,6 +20,19 @@ internal static class Sessions
     public static void Begin(AuthenticationProperties cookie) => cookie.Items[Key] = Guid.NewGuid().ToString();
 
     public static Guid? Of(AuthenticateResult cookie) => Guid.TryParse(cookie.Properties?.GetString(Key), out var session) ? session : null;
+
+    /// <summary>Signs in the owner of a local cluster, who has opened the address that the AppHost or the CLI printed.</summary>
+    public static void MapSignInLink(this IEndpointRouteBuilder app) => app
+        .MapGet(Urls.SignInLink, async (HttpContext context, AccessUsers users, [FromQuery(Name = "t")] string? token) =>
+        {
+            var owner = users.FindOwner(token, AccessScheme.Cookie);
+            if (owner is not null)
+                await context.SignInAsync(AccessScheme.Cookie, owner, new AuthenticationProperties { IsPersistent = true });
+
+            return Results.Redirect($"{context.Request.PathBase}{(owner is null ? Urls.SignIn : "/")}");
+        })
+        .AllowAnonymous()
+        .ExcludeFromDescription();
 
     /// <summary>
     /// Ends the session and deletes its cookie. It is a POST, so <see cref="SameOriginMiddleware"/> keeps other sites from signing a user

@@ -98,13 +98,14 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         .Build();
 
     /// <summary>
-    /// Returns overrides that blank the connection strings in a shell with the variables of <c>cluster env</c>. They refer to that
-    /// cluster's servers, which are gone or will be restarted.
+    /// Returns overrides that blank the connection strings and the secret in a shell with the variables of <c>cluster env</c>. They belong
+    /// to that cluster, whose servers are gone or will be restarted.
     /// </summary>
     public static IEnumerable<KeyValuePair<string, string?>> OfAnotherCluster(IConfiguration environment) =>
         string.IsNullOrEmpty(environment["CLUSTER_DATA"])
             ? []
-            : [.. environment.GetSection("ConnectionStrings").GetChildren().Select(given => KeyValuePair.Create(given.Path, (string?)""))];
+            : environment.GetSection("ConnectionStrings").GetChildren().Select(given => given.Path).Append(SecretFile.Key)
+                .ToDictionary(key => key, string? (_) => "");
 
     /// <summary>Returns the initial number of silos, and the range if the value is one.</summary>
     private static (string? First, string? Range) Range(AppHostOption option, string? value) =>

@@ -13,6 +13,13 @@ namespace Cluster.LocalHosting.Control;
 /// <param name="StartedAt">When the AppHost started (UTC).</param>
 public sealed record ControlInfo(string Url, string Token, int ProcessId, string DataFolder, DateTimeOffset StartedAt)
 {
+    /// <summary>The cluster's secret, which its silos and its dashboard require. Null if it is turned off, or unknown.</summary>
+    public string? Secret { get; init; }
+
+    /// <summary>Returns the address that signs a browser in to the dashboard at <paramref name="dashboard"/>.</summary>
+    public string SignInLink(string dashboard) =>
+        Secret is null ? dashboard : $"{dashboard.TrimEnd('/')}/login?t={Uri.EscapeDataString(Secret)}";
+
     /// <summary>
     /// Returns whether the AppHost's process is running. A zombie, which is common in a container without an init process, counts as
     /// exited. It is recognized by its empty command line.

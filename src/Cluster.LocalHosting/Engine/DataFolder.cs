@@ -4,6 +4,7 @@ using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Servers;
 using Cluster.LocalHosting.Terminal;
 using Cluster.Shared;
+using Microsoft.Extensions.Configuration;
 
 namespace Cluster.LocalHosting.Engine;
 
@@ -52,6 +53,16 @@ internal sealed class DataFolder : IDisposable
     }
 
     /// <summary>
+    /// Returns the cluster's secret, or null if the configuration turns it off. A generated secret outlasts the run, so that browsers stay
+    /// signed in and saved connections keep working.
+    /// </summary>
+    public string? ReadSecret(IConfiguration configuration) => configuration[SecretFile.Key] switch
+    {
+        null or "" => SecretFile.ReadOrCreate(Path.Combine(FolderPath, "cluster.secret")),
+        var setting => SecretFile.IsOff(setting) ? null : setting,
+    };
+
+    /// <summary>
     /// Writes the files that other processes read to reach the AppHost, or to join its cluster as a client or a silo. A silo's variables
     /// are null until they are known.
     /// </summary>
@@ -90,6 +101,7 @@ internal sealed class DataFolder : IDisposable
                 Clustering = new { ProviderType = silo["Orleans:Clustering:ProviderType"], ServiceKey = membership },
             },
             ConnectionStrings = new Dictionary<string, string?> { [membership] = silo[$"ConnectionStrings:{membership}"] },
+            Cluster = new { Secret = silo[SecretFile.Key] },
         };
     }
 

@@ -66,7 +66,7 @@ internal sealed class LocalEngine : ControlledApplication, IAsyncDisposable
     public override IReadOnlyList<ResourceStatus> Statuses => [.. Supervisors.Select(s => s.Status)];
 
     public override IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
-        [("Dashboard", Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0])];
+        [("Dashboard", Control!.SignInLink(Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0]))];
 
     /// <summary>How to reach the control API; null until the engine is prepared.</summary>
     public ControlInfo? Control { get; private set; }
@@ -108,7 +108,7 @@ internal sealed class LocalEngine : ControlledApplication, IAsyncDisposable
         await selection.SaveAsync(cancellationToken);
 
         _control = new ControlServer(this);
-        Control = await _control.StartAsync(cancellationToken);
+        Control = await _control.StartAsync(cancellationToken) with { Secret = _folder.ReadSecret(_configuration) };
         var sagas = SagaAssemblies.Variables(_configuration, [Path.Combine(Path.GetDirectoryName(_programs.Tour)!, "Trips.dll")]);
         _topology = new Topology(Control, redis, grains, sagas, _configuration.GetValue("drills", false));
 
@@ -124,7 +124,7 @@ internal sealed class LocalEngine : ControlledApplication, IAsyncDisposable
             _http);
         Add(Stage.Dashboard, Dashboard, dashboard);
         if (!_configuration.GetValue("no-tour", false))
-            Add(Stage.Tour, Tour, new ClusterProgram(_programs.Tour, null, () => _topology.TourVariables(dashboard.Endpoints[0]), _http));
+            Add(Stage.Tour, Tour, new ClusterProgram(_programs.Tour, null, _topology.TourVariables, _http));
 
         await _folder.PublishAsync(Control, _topology.MemberVariables()!, cancellationToken);
         Log($"Started; control API at {Control.Url}, data in {Control.DataFolder}");

@@ -73,12 +73,7 @@ internal sealed class Topology(
         return variables;
     }
 
-    public Dictionary<string, string> TourVariables(string dashboard)
-    {
-        var variables = Variables("tour", "tour", null, ClientVariables());
-        variables["services__dashboard__http__0"] = dashboard;
-        return variables;
-    }
+    public Dictionary<string, string> TourVariables() => Variables("tour", "tour", null, ClientVariables());
 
     private Dictionary<string, string> Variables(string group, string name, int? port, Dictionary<string, string> cluster)
     {
@@ -108,5 +103,6 @@ internal sealed class Topology(
         ["Orleans__Clustering__ProviderType"] = membership.ProviderType,
         ["Orleans__Clustering__ServiceKey"] = "redis",
         ["ConnectionStrings__redis"] = membership.ConnectionString,
+        ["Cluster__Secret"] = control.Secret ?? "Off",
     };
 }

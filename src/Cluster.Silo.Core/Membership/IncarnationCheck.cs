@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Cluster.Messaging.Hosting;
+using Cluster.Security;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime;
 using Orleans.Serialization;
@@ -38,6 +39,9 @@ internal sealed class IncarnationCheck(Serializer serializer)
     {
         // A silo sends its preamble without waiting for ours.
         var preamble = await Preambles.PeekAsync(connection).ConfigureAwait(false);
+        if (SecretCheck.IsChallenge(preamble))
+            return; // The protocol check refuses it, and says why.
+
         if (serializer.Deserialize<SiloPreamble>(preamble)?.Address is { } found && found.Generation != wanted.Generation)
             throw new ConnectionAbortedException($"Silo {wanted} has exited: {found} has its port.");
     }

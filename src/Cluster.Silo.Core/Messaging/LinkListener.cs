@@ -185,8 +185,8 @@ internal sealed partial class LinkListener(
 
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
-            // These add no protection that a link would bypass. Links have their own message limit.
-            if (middleware.Target is not (MessageLimit or ProtocolCheck or SiloConnections or IncarnationCheck))
+            // These add no protection that a link would bypass. Links have their own message limit and their own key.
+            if (middleware.Target is not (MessageLimit or ProtocolCheck or SecretCheck or SiloConnections or IncarnationCheck))
                 Found++;
             return this;
         }

@@ -15,5 +15,6 @@ internal sealed class SqliteClusteringSiloBuilder : IProviderBuilder<ISiloBuilde
     {
         builder.Services.AddSqliteClusterDatabase(builder.Configuration, configurationSection);
         builder.Services.AddSingleton<IMembershipTable, SqliteMembershipTable>();
+        builder.Services.AddSingleton<SqliteMembership>();
     }
 }

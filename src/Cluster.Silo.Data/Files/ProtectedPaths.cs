@@ -23,7 +23,7 @@ internal static class ProtectedPaths
     private static readonly string[] OfAppHost =
     [
         "lock", "run", "logs", "jobs", "work", "redis", "postgres", "postgres.*", "containers.password*", "cluster.db*",
-        "stores.json*", "apphost.json*", "client.json*", "silo.json*",
+        "stores.json*", "apphost.json*", "client.json*", "silo.json*", "cluster.secret*",
     ];
 
     /// <summary>

@@ -34,6 +34,9 @@ internal sealed class ClientClustering : IConfigurationValidator
     /// <summary>Whether the program sets clustering in code.</summary>
     public bool IsInCode => !_isConfigured && Gateways != _gatewaysOfFile;
 
+    /// <summary>Like <see cref="Settings"/>, but without a local cluster's file if the program does not connect to that cluster.</summary>
+    public IConfiguration SettingsInUse => IsInCode ? _configuration : Settings;
+
     /// <summary>The source of the cluster settings, for logs and error messages.</summary>
     public string Source => IsInCode ? "the program" : _named?.Source ?? "the configuration";
 
@@ -56,7 +59,7 @@ internal sealed class ClientClustering : IConfigurationValidator
         _services.AddOrleansClient(ClusterConfiguration.Without(Settings, ["Orleans:ClusterId", "Orleans:ServiceId"]), configure);
         _gatewaysOfFile = Gateways;
         _services.AddDefaults<ClusterOptions, ClientClustering>(
-            (cluster, _) => (IsInCode ? _configuration : Settings).GetSection("Orleans").Bind(cluster));
+            (cluster, _) => SettingsInUse.GetSection("Orleans").Bind(cluster));
     }
 
     public void ValidateConfiguration()

@@ -12,6 +12,7 @@ internal sealed partial class ConnectWithinTimeout(
     IOptions<ClusterOptions> cluster,
     ClientClustering clustering,
     ProtocolCheck protocol,
+    SecretCheck secret,
     TimeProvider time,
     ILogger<ConnectWithinTimeout> logger,
     TlsConnections? tls = null) : IClientConnectionRetryFilter
@@ -46,7 +47,7 @@ internal sealed partial class ConnectWithinTimeout(
                 $"within {options.Value.ConnectTimeout}. " +
                 $"Check with `cluster status` that it is running. "
                 + $"{(tls is null ? $"If its silos require TLS, set {TlsSettings.SectionName}. " : "")}The last attempt failed with: "
-                + $"{exception.Message}",
+                + $"{secret.Refusal ?? exception.Message}",
                 exception);
         }
 

@@ -16,6 +16,8 @@ internal sealed class SqliteClusterDatabase(string connectionString) : IDisposab
     private readonly Lock _schemaGate = new();
     private volatile bool _hasSchema;
 
+    public string FilePath => Path.Combine(Environment.CurrentDirectory, new SqliteConnectionStringBuilder(connectionString).DataSource);
+
     /// <summary>Runs a unit of work off the caller's scheduler, since SQLite blocks while it waits for locks and for the disk.</summary>
     public Task<T> ReadAsync<T>(Func<SqliteConnection, T> work) => Task.Run(() => InTransaction(work, isWrite: false));
 

@@ -1,3 +1,4 @@
+using Cluster.Security;
 using Cluster.Storage;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,5 +16,9 @@ internal sealed class SqliteClusteringClientBuilder : IProviderBuilder<IClientBu
     {
         builder.Services.AddSqliteClusterDatabase(builder.Configuration, configurationSection);
         builder.Services.AddSingleton<IGatewayListProvider, SqliteGatewayListProvider>();
+        builder.Services.AddSingleton<SqliteMembership>();
+
+        // Also for an Orleans client that does not call AddCluster.
+        SecretCheck.AddToClient(builder);
     }
 }

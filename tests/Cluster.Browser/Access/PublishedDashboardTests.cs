@@ -8,7 +8,7 @@ public sealed class PublishedDashboardTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Request_WithAForwardedHeader_IsNeverLocal()
+    public async Task Request_WithAForwardedHeaderOrAnotherHost_IsNeverLocal()
     {
         await using var dashboard = new LoneDashboard();
         dashboard.Variables["ASPNETCORE_FORWARDEDHEADERS_ENABLED"] = "true";
@@ -16,7 +16,7 @@ public sealed class PublishedDashboardTests
         (string Name, string Value)[] headers =
         [
             ("X-Forwarded-For", "127.0.0.1"), ("X-Forwarded-Proto", "https"), ("x-forwarded-host", "localhost"),
-            ("Forwarded", "for=127.0.0.1"), ("X-Real-IP", "127.0.0.1"),
+            ("Forwarded", "for=127.0.0.1"), ("X-Real-IP", "127.0.0.1"), ("Host", "rebound.example"),
         ];
 
         Assert.Equal(HttpStatusCode.OK, (await dashboard.Http.GetAsync("/api/health", Cancel)).StatusCode);
@@ -40,6 +40,7 @@ public sealed class PublishedDashboardTests
             ["Orleans__Clustering__ServiceKey"] = "own",
             ["ConnectionStrings__own"] = $"Data Source={folder.File("own.db")}",
             ["CLUSTER_DATA"] = folder.Path,
+            ["Cluster__Secret"] = RunningCluster.Secret,
         };
         await using var silo = ProgramRun.Start(Repository.OwnSilo, folder.Path, [], new Dictionary<string, string>(client)
         {
@@ -53,7 +54,7 @@ public sealed class PublishedDashboardTests
             ["ASPNETCORE_URLS"] = $"http://127.0.0.1:{ports[2]}",
         });
         await using var dashboard = await AnotherDashboard.StartAsync(folder.Path, client);
-        using var http = dashboard.Client(null);
+        using var http = dashboard.Client(RunningCluster.Secret);
 
         using var page = await http.GetAsync("/orleans", Cancel);
 

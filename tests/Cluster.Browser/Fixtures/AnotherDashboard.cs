@@ -14,13 +14,14 @@ internal sealed class AnotherDashboard : IAsyncDisposable
     /// <summary>Starts a dashboard and waits until it has reached a silo.</summary>
     /// <param name="folder">The working directory.</param>
     /// <param name="variables">The environment variables.</param>
-    /// <param name="token">The token that the dashboard requires, if any.</param>
+    /// <param name="token">The token that the dashboard requires, or null for the secret of the tests' cluster.</param>
     public static async Task<AnotherDashboard> StartAsync(string folder, Dictionary<string, string> variables, string? token = null)
     {
         var url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
         variables["ASPNETCORE_URLS"] = url;
         var dashboard = new AnotherDashboard(ProgramRun.Start(Repository.Dashboard, folder, [], variables), url);
-        using var http = dashboard.Client(token);
+        Chromium.SignsInAsOwner[url] = token is null;
+        using var http = dashboard.Client(token ?? RunningCluster.Secret);
         await Polling.UntilAsync(
             () =>
             {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Browser;
 using Microsoft.Playwright;
 
@@ -19,6 +20,9 @@ public sealed class Chromium : IAsyncLifetime
 
     private IPlaywright? _playwright;
     private IBrowser? _browser;
+
+    /// <summary>By a dashboard's address, whether its tabs start signed in with the secret of the tests' cluster.</summary>
+    internal static ConcurrentDictionary<string, bool> SignsInAsOwner { get; } = new();
 
     public async ValueTask InitializeAsync()
     {
@@ -65,6 +69,15 @@ public sealed class Chromium : IAsyncLifetime
             ViewportSize = new ViewportSize { Width = width, Height = height },
         });
         context.SetDefaultTimeout(Polling.Milliseconds);
+        if (SignsInAsOwner.GetValueOrDefault(url))
+        {
+            using var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
+            using var http = new HttpClient(handler);
+            using var signedIn = await http.GetAsync($"{url}/login?t={RunningCluster.Secret}");
+            var cookie = handler.CookieContainer.GetAllCookies().Single();
+            await context.AddCookiesAsync([new Cookie { Name = cookie.Name, Value = cookie.Value, Url = url }]);
+        }
+
         return new Tab(context, await context.NewPageAsync(), url);
     }
 

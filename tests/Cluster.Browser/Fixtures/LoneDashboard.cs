@@ -39,6 +39,7 @@ public sealed class LoneDashboard : IAsyncLifetime
             ["ASPNETCORE_ENVIRONMENT"] = "Anything",
             ["CLUSTER_DATA"] = _folder.FullName,
             ["CLUSTER_CONTROL_URL"] = "",
+            ["Cluster__Secret"] = "Off",
             ["Orleans__ClusterId"] = "lone",
             ["Orleans__ServiceId"] = "lone",
             ["Orleans__Clustering__ProviderType"] = "Sqlite",
@@ -52,6 +53,7 @@ public sealed class LoneDashboard : IAsyncLifetime
             variables["Cluster__Dashboard__Users__vera__Token"] = ViewersToken;
         }
 
+        Chromium.SignsInAsOwner[Url] = false;
         _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], variables);
         await Polling.UntilAsync(
             () =>

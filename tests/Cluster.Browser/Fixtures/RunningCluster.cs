@@ -14,6 +14,9 @@ namespace Cluster.Browser;
 /// </summary>
 public sealed class RunningCluster : IAsyncLifetime
 {
+    /// <summary>The cluster's secret, which is also the token of its dashboards.</summary>
+    public const string Secret = "the-secret-of-the-tests-own-cluster";
+
     /// <summary>A start takes half a minute alone, and over two minutes while other tests start their clusters on two cores.</summary>
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(8);
 
@@ -44,11 +47,15 @@ public sealed class RunningCluster : IAsyncLifetime
     internal Dictionary<string, string> Variables { get; } = new(FreePorts.ForAppHost())
     {
         ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture),
+        ["Cluster__Secret"] = Secret,
         ["Cluster__Backup__Path"] = "store://main/backups",
     };
 
     public async ValueTask InitializeAsync()
     {
+        // PostgreSQL's drivers and the Python sample read these, in this process and in its children.
+        Environment.SetEnvironmentVariable("PGPASSWORD", Secret);
+        Environment.SetEnvironmentVariable("CLUSTER_TOKEN", Secret);
         var data = Path.Combine(_folder.FullName, "data");
         _appHost = ProgramRun.Start(
             Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, "--sql-port", $"{SqlPort}", .. Arguments], Variables);
@@ -72,8 +79,9 @@ public sealed class RunningCluster : IAsyncLifetime
             "the dashboard and the silos to run",
             StartTimeout);
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
-        if (Variables.TryGetValue("Cluster__Dashboard__Token", out var token))
-            Http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        var token = Variables.GetValueOrDefault("Cluster__Dashboard__Token");
+        Http.DefaultRequestHeaders.Authorization = new("Bearer", token ?? Secret);
+        Chromium.SignsInAsOwner[Url] = token is null;
 
         await HealthyAsync(Silos);
     }

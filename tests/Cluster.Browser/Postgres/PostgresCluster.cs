@@ -74,7 +74,7 @@ public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
         }
     }
 
-    /// <summary>Uses the cluster's own dashboard, which has neither TLS nor tokens.</summary>
+    /// <summary>Uses the cluster's own dashboard, which has no TLS and takes the secret in PGPASSWORD.</summary>
     private async Task ExecuteAsync(params string[] statements)
     {
         await using var open = NpgsqlDataSource.Create(

@@ -205,6 +205,7 @@ def check_split(url):
         sent, values = query % ("CAST('7' AS SMALLINT)", "$p2", "CAST('250.001' AS DECIMAL(6,3))"), {"p2": "c1"}
         body = json.dumps({"query": sent, "parameters": values}).encode()
         request = urllib.request.Request(f"{url}/api/sql", body, {"Content-Type": "application/json"})
+        request.add_header("Authorization", f"Bearer {os.environ['CLUSTER_TOKEN']}")
         plan = json.loads(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).headers["Sql-Plan"])
         assert len(plan["silos"]) > 1, plan
         for binary in False, True:

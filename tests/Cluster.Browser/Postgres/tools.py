@@ -208,7 +208,8 @@ def check_postgres_fdw():
     REAL.execute(f"""
         create extension postgres_fdw; create schema remote;
         create server ours foreign data wrapper postgres_fdw options (host '127.0.0.1', port '{PORTS[0]}', dbname 'postgresql');
-        create user mapping for postgres server ours; import foreign schema public from server ours into remote""")
+        create user mapping for postgres server ours options (password '{os.environ["PGPASSWORD"]}');
+        import foreign schema public from server ours into remote""")
     for query in ["select * from S.goods order by id", "select count(*), sum(n) from S.staged_view",
                   "select id from S.goods where city like 'O%' and price > 6 and sold >= '2025-01-01' and id in (1, 2, 3) and fresh",
                   "select city, count(*), max(seen), sum(price) from S.goods group by 1 order by 1",

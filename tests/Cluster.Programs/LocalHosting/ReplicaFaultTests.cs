@@ -56,7 +56,7 @@ public sealed class ReplicaFaultTests : IDisposable
         await appHost.WaitUntilReadyAsync();
         await appHost.TrueAsync(() => appHost.Output.Contains("Ctrl+C stops everything."), "it says that it is ready");
         var address = (await appHost.StatusAsync("silo-1")).Endpoints[0];
-        var dashboard = (await appHost.StatusAsync("dashboard")).Endpoints[0];
+        var dashboard = appHost.Client.Info.SignInLink((await appHost.StatusAsync("dashboard")).Endpoints[0]);
         appHost.Signal(AppHostProcess.Terminate);
         Assert.Equal(0, await appHost.EndAsync());
         await appHost.TrueAsync(() => appHost.Output.Contains("Stopped."), "it says that it has stopped");
@@ -65,7 +65,7 @@ public sealed class ReplicaFaultTests : IDisposable
         [
             "redis: embedded SQLite (--embedded)",
             $"silo-1       running          {address}",
-            $"the tour sees {dashboard}",
+            "the tour sees cluster-platform",
             "tour         exited",
             $"Dashboard: {dashboard}",
             "Stopped.",

@@ -146,8 +146,9 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
         Assert.Equal((3, 1, 2), (await NumberAsync("sql"), await NumberAsync("grain"), await NumberAsync("pipeline")));
         await Eventually.TrueAsync(
             async () => (await DashboardAsync()).GetProperty("state").GetString() == "Running", "the dashboard runs");
-        Assert.Contains(
-            "silo-3", await _http.GetStringAsync($"{(await DashboardAsync()).GetProperty("endpoints")[0]}/api/silos", Cancelled));
+        using var http = new HttpClient { BaseAddress = new Uri($"{(await DashboardAsync()).GetProperty("endpoints")[0]}") };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", $"{(await _cluster.DocumentAsync("env")).GetProperty("CLUSTER_TOKEN")}");
+        Assert.Contains("silo-3", await http.GetStringAsync("api/silos", Cancelled));
         await StopAsync();
         return token;
 

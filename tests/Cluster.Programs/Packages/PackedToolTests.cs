@@ -94,11 +94,12 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     }
 
     /// <summary>Checks that the dashboard serves its style sheets, and a specific error message for an invalid request.</summary>
-    private static async Task DashboardAnswersAsync(JsonElement up)
+    private async Task DashboardAnswersAsync(JsonElement up)
     {
         var dashboard = up.GetProperty("resources").EnumerateArray()
             .Single(resource => resource.GetProperty("name").GetString() == "dashboard");
         using var http = new HttpClient { BaseAddress = new Uri(dashboard.GetProperty("endpoints")[0].GetString()!) };
+        http.DefaultRequestHeaders.Authorization = new("Bearer", $"{(await _cluster.DocumentAsync("env")).GetProperty("CLUSTER_TOKEN")}");
         var page = await http.GetStringAsync("", Cancelled);
         Assert.Contains(">sqlite<", page);
         Assert.DoesNotContain(">redis<", page);

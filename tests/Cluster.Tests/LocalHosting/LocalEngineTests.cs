@@ -20,7 +20,7 @@ public sealed class LocalEngineTests
         Assert.Equal(["redis: embedded SQLite (--embedded)", "pg: embedded SQLite (--embedded)"], running.Announced);
         Assert.Equal(["redis", "pg", "grains", "silo-1", "silo-2", "dashboard", "tour"], running.Engine.Statuses.Select(s => s.Name));
         Assert.Equal(
-            $"the tour sees {running.Status("dashboard").Endpoints[0]}",
+            "the tour sees cluster-platform",
             Assert.Single(running.Engine.Logs.Tail(n => n == "tour", 10)).Text);
         Assert.All(
             ["silo-1", "silo-2", "dashboard"],
@@ -55,6 +55,7 @@ public sealed class LocalEngineTests
         Assert.Equal("true", silo["Cluster__Registers__AllowDrills"]);
 
         Assert.Equal(silo["Orleans__ClusterId"], dashboard["Orleans__ClusterId"]);
+        Assert.All([silo, dashboard], program => Assert.Equal(running.Engine.Control.Secret, program["Cluster__Secret"]));
         Assert.Equal(database, dashboard["ConnectionStrings__redis"]);
         Assert.DoesNotContain(dashboard.Keys, k => k.StartsWith("Orleans__GrainStorage", StringComparison.Ordinal)
             || k.StartsWith("Orleans__Reminders", StringComparison.Ordinal)

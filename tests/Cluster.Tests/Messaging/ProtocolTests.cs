@@ -80,8 +80,11 @@ public sealed class ProtocolTests : IAsyncLifetime
     [LongFact]
     public async Task Silo_WithoutANumber_LosesItsConnection()
     {
+        await using var open = new EmbeddedCluster();
+        var silo = await open.StartSiloAsync(
+            "silo-1", silo => silo.Services.AddSingleton<ILoggerProvider>(_log), new() { ["Cluster:Secret"] = "Off" });
         using var peer = new TcpClient();
-        await peer.ConnectAsync(_silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint, Token);
+        await peer.ConnectAsync(silo.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.Endpoint, Token);
         var (stream, length) = (peer.GetStream(), new byte[sizeof(int)]);
         await stream.ReadExactlyAsync(length, Token);
         var preamble = new byte[BinaryPrimitives.ReadInt32LittleEndian(length)];

@@ -32,6 +32,15 @@ internal static class Preambles
         }
     }
 
+    /// <summary>Like <see cref="PeekAsync"/>, but consumes the bytes.</summary>
+    public static async Task<byte[]> ReadAsync(ConnectionContext connection)
+    {
+        var preamble = await PeekAsync(connection).ConfigureAwait(false);
+        var read = await connection.Transport.Input.ReadAsync().ConfigureAwait(false);
+        connection.Transport.Input.AdvanceTo(read.Buffer.GetPosition(sizeof(int) + preamble.Length));
+        return preamble;
+    }
+
     private static bool TryRead(ReadOnlySequence<byte> bytes, ConnectionContext connection, out ReadOnlySequence<byte> preamble)
     {
         preamble = default;

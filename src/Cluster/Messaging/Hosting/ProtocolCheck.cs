@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Cluster.Client;
+using Cluster.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -93,7 +94,14 @@ internal sealed partial class ProtocolCheck(string role, TimeProvider time, ILog
 
     private async Task CheckSiloAsync(ConnectionContext connection)
     {
-        var stated = NumberIn(await Preambles.PeekAsync(connection).ConfigureAwait(false));
+        var preamble = await Preambles.PeekAsync(connection).ConfigureAwait(false);
+        if (SecretCheck.IsChallenge(preamble))
+        {
+            Refusal = $"The silo at {connection.RemoteEndPoint} requires a secret, and this {role} has none. {SecretCheck.Remedy}";
+            throw new ConnectionAbortedException(Refusal);
+        }
+
+        var stated = NumberIn(preamble);
         var refusal = Refusal = stated == Number ? null : Refuse($"The silo at {connection.RemoteEndPoint}", stated);
         if (refusal is not null)
             throw new ConnectionAbortedException(refusal);
