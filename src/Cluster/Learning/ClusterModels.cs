@@ -58,6 +58,7 @@ public sealed class ClusterModels
     public Task<PublishedModel> PublishScoredAsync(
         string name, TrainedModel model, ModelScore? score, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
         ArgumentNullException.ThrowIfNull(model);
         return UploadAsync(name, model.Bytes, new OnnxOptions(), model.Source, score, cancellationToken);
     }
@@ -80,6 +81,7 @@ public sealed class ClusterModels
     public async Task<PublishedModel> PublishAsync(
         string name, string onnxFile, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
         var onnx = StorePaths.IsStorePath(onnxFile)
             ? await new ModelFiles(_grains).ReadAsync(onnxFile, cancellationToken).ConfigureAwait(false)
             : await ExternalData.ReadModelAsync(onnxFile, cancellationToken).ConfigureAwait(false);
@@ -90,8 +92,11 @@ public sealed class ClusterModels
     /// Publishes the contents of an ONNX file. See <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>.
     /// </summary>
     public async Task<PublishedModel> PublishAsync(
-        string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default) =>
-        await UploadAsync(name, onnx, options ?? new OnnxOptions(), null, null, cancellationToken).ConfigureAwait(false);
+        string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
+        return await UploadAsync(name, onnx, options ?? new OnnxOptions(), null, null, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Scores the served version of a model and its ten newest ones on a table. The result has the newest first.</summary>
     /// <remarks>Training rows make a score too good. The score warns of the version's own source, but not of a copy of it.</remarks>
@@ -167,6 +172,7 @@ public sealed class ClusterModels
         string name, LearningTable table, string output, PredictionOptions? options = null, IProgress<TrainingProgress>? progress = null,
         CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
         var version = await FindAsync(name, cancellationToken).ConfigureAwait(false);
         return await PredictionFile.WriteAsync([], version, table, output, options, progress, cancellationToken).ConfigureAwait(false);
     }
@@ -187,6 +193,7 @@ public sealed class ClusterModels
     /// <exception cref="ModelNotFoundException">The model or version does not exist.</exception>
     public Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
         ModelNames.ThrowIfInvalid(name);
         return Catalog.UseVersionAsync(name, version, Seen, cancellationToken);
     }
@@ -194,6 +201,7 @@ public sealed class ClusterModels
     /// <summary>Deletes a model and all its versions. Has no effect if the model does not exist.</summary>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterModels));
         ModelNames.ThrowIfInvalid(name);
         return Catalog.DeleteAsync(name, Seen, cancellationToken);
     }

@@ -215,15 +215,7 @@ public sealed class SagaHandle
         return new SagaOrder(action, step, ActorName(by), reason) { IfMatch = Seen };
     }
 
-    private static void ThrowIfInTransaction()
-    {
-        if (TransactionScope.FindActive() is { } scope)
-        {
-            throw new InvalidOperationException(
-                $"A signal or an order to a saga can't be undone if transaction {scope.Context.Id.Name} aborts. Give it after RunAsync, "
-                + "or send a message with tx.Send and give it in the message's handler.");
-        }
-    }
+    private static void ThrowIfInTransaction() => AmbientTransaction.Refuse("A signal or an order to a saga");
 
     private async Task<SagaStatus> GetStatusAsync(string? known, CancellationToken cancellationToken) =>
         await Grain.GetStatusAsync(known, known is null ? TimeSpan.Zero : PollInterval, cancellationToken).ConfigureAwait(false)

@@ -29,6 +29,7 @@ public sealed class ClusterSchedules
     /// <exception cref="AccessDeniedException">The silos have access rules, and this program is not a developer.</exception>
     public Task SetAsync(ScheduleDefinition definition, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSchedules));
         ArgumentNullException.ThrowIfNull(definition);
         return Scheduler.SetAsync(definition, Environment.CurrentDirectory, cancellationToken);
     }
@@ -39,25 +40,37 @@ public sealed class ClusterSchedules
 
     /// <summary>Pauses a schedule. Runs in progress continue. Ticks during the pause never run, and do not count as missed.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
-    public Task PauseAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: true, Seen, cancellationToken));
+    public Task PauseAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSchedules));
+        return RequireAsync(name, Scheduler.PauseAsync(name, isPaused: true, Seen, cancellationToken));
+    }
 
     /// <summary>Resumes a paused schedule with its next tick.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
-    public Task ResumeAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.PauseAsync(name, isPaused: false, Seen, cancellationToken));
+    public Task ResumeAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSchedules));
+        return RequireAsync(name, Scheduler.PauseAsync(name, isPaused: false, Seen, cancellationToken));
+    }
 
     /// <summary>Adds a run now, also to a paused schedule. It waits for earlier runs unless the schedule allows overlaps.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
     /// <exception cref="ClusterException">A hundred runs of the schedule have not ended.</exception>
-    public async Task<ScheduleRun> TriggerAsync(string name, CancellationToken cancellationToken = default) =>
-        await Scheduler.TriggerAsync(name, Guid.NewGuid().ToString("N")[..12], Seen, cancellationToken).ConfigureAwait(false)
-        ?? throw Unknown(name);
+    public async Task<ScheduleRun> TriggerAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSchedules));
+        return await Scheduler.TriggerAsync(name, Guid.NewGuid().ToString("N")[..12], Seen, cancellationToken).ConfigureAwait(false)
+            ?? throw Unknown(name);
+    }
 
     /// <summary>Deletes a schedule. Runs in progress continue.</summary>
     /// <exception cref="ArgumentException">There is no such schedule.</exception>
-    public Task DeleteAsync(string name, CancellationToken cancellationToken = default) =>
-        RequireAsync(name, Scheduler.DeleteAsync(name, Seen, cancellationToken));
+    public Task DeleteAsync(string name, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSchedules));
+        return RequireAsync(name, Scheduler.DeleteAsync(name, Seen, cancellationToken));
+    }
 
     private static async Task RequireAsync(string name, Task<bool> existed)
     {

@@ -51,6 +51,7 @@ public sealed class StreamJob
     /// </exception>
     public async Task PushAsync<T>(IEnumerable<T> events, string? input = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(StreamJob));
         ArgumentNullException.ThrowIfNull(events);
         var (contents, bytes) = (new List<byte[]>(), 0L);
         foreach (var item in events)
@@ -75,6 +76,8 @@ public sealed class StreamJob
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(StreamJob));
+
         // Only the first call decides. The others wait for the stop.
         for (var seen = Seen; !await Grain.StopAsync(seen, cancellationToken).ConfigureAwait(false); seen = null)
         {
@@ -91,6 +94,7 @@ public sealed class StreamJob
     /// <exception cref="OutcomeUnknownException">The silo did not respond. Check the status before you skip again.</exception>
     public async Task<DeadLetter> SkipAsync(CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(StreamJob));
         await GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return await Grain.SkipAsync(Seen, cancellationToken).ConfigureAwait(false)
             ?? throw new InvalidOperationException($"No event blocks the stream {Name}, so there is nothing to skip.");
@@ -105,6 +109,7 @@ public sealed class StreamJob
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task RewindAsync(DateTimeOffset time, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(StreamJob));
         if (!await Grain.RewindAsync(time.UtcTicks, Seen, cancellationToken).ConfigureAwait(false))
             throw NotFound();
     }
@@ -117,6 +122,7 @@ public sealed class StreamJob
     /// <exception cref="InvalidOperationException">The stream is running.</exception>
     public async Task ForgetAsync(CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(StreamJob));
         if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).State == StreamState.Running)
             throw new InvalidOperationException($"The stream {Name} is running. Stop it first.");
 

@@ -31,20 +31,29 @@ public sealed partial class ClusterSagas
     /// <param name="cancellationToken">Stops before the remaining sagas.</param>
     /// <exception cref="ArgumentException">The filter is empty or matches too many sagas. Nothing was changed.</exception>
     public Task<SagaBulkResult> CancelAsync(
-        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
-        InterveneAsync(filter, (saga, token) => saga.CancelAsync(reason, by, token), cancellationToken);
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSagas));
+        return InterveneAsync(filter, (saga, token) => saga.CancelAsync(reason, by, token), cancellationToken);
+    }
 
     /// <summary>Retries the waiting steps of each saga that matches a filter. See <see cref="SagaHandle.RetryAsync"/>.</summary>
     /// <inheritdoc cref="CancelAsync"/>
     public Task<SagaBulkResult> RetryAsync(
-        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
-        InterveneAsync(filter, (saga, token) => saga.RetryAsync(reason, null, by, token), cancellationToken);
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSagas));
+        return InterveneAsync(filter, (saga, token) => saga.RetryAsync(reason, null, by, token), cancellationToken);
+    }
 
     /// <summary>Terminates each unfinished saga that matches a filter. See <see cref="SagaHandle.TerminateAsync"/>.</summary>
     /// <inheritdoc cref="CancelAsync"/>
     public Task<SagaBulkResult> TerminateAsync(
-        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
-        InterveneAsync(filter, (saga, token) => saga.TerminateAsync(reason, by, token), cancellationToken);
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterSagas));
+        return InterveneAsync(filter, (saga, token) => saga.TerminateAsync(reason, by, token), cancellationToken);
+    }
 
     private async Task<SagaBulkResult> InterveneAsync(
         SagaFilter filter, Func<SagaHandle, CancellationToken, Task> intervene, CancellationToken cancellationToken)
