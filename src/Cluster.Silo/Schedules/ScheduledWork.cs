@@ -38,7 +38,7 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
             throw new ArgumentException($"The schedule {schedule.Name} {problem}.");
 
         // A host sets its schedules at each start, so a stored expression must pass again.
-        if (CronDialects.FindAmbiguity(schedule.Cron) is { } meanings
+        if (CronDialects.FindAmbiguity(schedule.Cron!) is { } meanings
             && (await store.UpdateAsync(schedule.Name, record => record, cancellationToken))?.Definition.Cron != schedule.Cron)
         {
             throw new ArgumentException($"The schedule {schedule.Name} is ambiguous: {meanings}");

@@ -44,7 +44,7 @@ public sealed class RolloutTests(SagaCluster cluster)
         var old = cluster.Silos[0].Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
         RequestContext.Set(IPlacementDirector.PlacementHintKey, old);
-        await cluster.Client.Grains.GetGrain<ISagaGrain>(_id).AsReference<IGrainManagementExtension>().MigrateOnIdle();
+        await cluster.Client.Grains.GetGrain<ISagaGrain>(_id).AsReference<IGrainManagementExtension>().MigrateOnIdle(Token);
 
         // The hint stays, so an activation that only ends would return to the same silo.
         Assert.Equal(SagaState.Completed, (await saga.WaitAsync(Token)).State);
