@@ -85,7 +85,12 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     {
         try
         {
-            await table.Log.WriteCheckpointAsync(Trim(table.State), cancellationToken);
+            // A cached tombstone can have a partition's value that another silo has since erased from the log.
+            var state = Trim(table.State);
+            if (ErasedFiles.InEmptyPartitions(state.Tombstones.Keys, state).Any())
+                state = Trim(await table.Log.ReadAsync(null, table.Version, cancellationToken));
+
+            await table.Log.WriteCheckpointAsync(state, cancellationToken);
         }
         catch (StoreException e)
         {

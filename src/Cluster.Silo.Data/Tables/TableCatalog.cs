@@ -33,7 +33,7 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
 
     /// <summary>Reads a version of a table, or the newest.</summary>
     public async Task<TableSnapshot> ReadAsync(string name, long? version, CancellationToken cancellationToken) =>
-        await tables.ReadAsync((await FindTableAsync(name, cancellationToken)).Location!, version, cancellationToken);
+        (await tables.ReadAsync((await FindTableAsync(name, cancellationToken)).Location!, version, cancellationToken)).ThrowIfErased();
 
     /// <summary>Gives a table another name. Its files stay where they are.</summary>
     public Task RenameAsync(

@@ -38,8 +38,9 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
         var (knownNames, vectors) = (NamesIn(state), state.FindVectorNames());
-        var (erased, last) =
-            retention is null ? ([], -1) : await log.FindErasableAsync([.. folder.LogFiles], state, removedBy, cancellationToken);
+        var (erased, last) = retention is null
+            ? ([], -1)
+            : await log.FindErasableAsync([.. folder.LogFiles], state, removedBy, state.Version, cancellationToken);
         var unused = folder.DataFiles.ExceptBy(vectors, folder.PathOf)
             .Where(file => IsExpired(file) || erased.Contains(folder.PathOf(file))).ToList();
         var unlisted = folder.DataFiles.Except(unused)
@@ -62,6 +63,9 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
             await log.Store.DeleteAsync(file.Key, cancellationToken);
             unused.Add(file);
         }
+
+        if (retention is null)
+            warning = await log.EraseOldestAsync(logFiles.Except(unused), state, expiry, removedBy, cancellationToken);
 
         return (unused.Count, unused.Sum(file => file.Length), unlisted, warning);
 

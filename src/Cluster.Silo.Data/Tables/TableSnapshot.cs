@@ -40,6 +40,11 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
     /// <summary>The version that an application last recorded in the table, or null.</summary>
     public long? ProgressOf(string application) => State.Transactions.GetValueOrDefault(application)?.Version;
 
+    /// <summary>A filter would skip a file whose partition's value was erased, and so not notice that the file is gone.</summary>
+    public TableSnapshot ThrowIfErased() => State.LastErasure == long.MaxValue && State.Files.Keys.Any(ErasedFiles.IsErased)
+        ? throw new TableException($"Version {Version} of the table needs a partition that a vacuum has erased. Read a later version.")
+        : this;
+
     /// <summary>Finds files in the store, in the given order.</summary>
     /// <exception cref="TableException">A file is gone.</exception>
     public async Task<IReadOnlyList<StoredFile>> LocateAsync(IReadOnlyList<TableFile> files, CancellationToken cancellationToken)

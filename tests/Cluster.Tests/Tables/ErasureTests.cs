@@ -37,6 +37,47 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
         Assert.Equal("[1, 3, 4]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
     }
 
+    [LongTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task DeletedValue_OfAPartition_IsInNoFile_AndOtherReadersGoOn(bool isAtOnce)
+    {
+        var (location, early, late) = (TableWrites.ManagedRoot + Name, silos.Create<DeltaTables>(), silos.Create<DeltaTables>());
+        await RunAsync($"CREATE TABLE {Name} (Id BIGINT, Shop TEXT) PARTITIONED BY (Shop)");
+        await RunAsync($"INSERT INTO {Name} VALUES (1, 'a'), (2, '{Secret}')");
+        await silos.Get<DeltaTables>().CheckpointAsync(await silos.ReadAsync(Name), Token);
+        await RunAsync($"INSERT INTO {Name} VALUES (3, 'b')");
+        await early.ReadAsync(location, null, Token);
+        await RunAsync($"DELETE FROM {Name} WHERE Shop = '{Secret}'");
+        await RunAsync($"INSERT INTO {Name} VALUES (4, 'b')");
+        await silos.Get<DeltaTables>().CheckpointAsync(await silos.ReadAsync(Name), Token);
+        await RunAsync($"INSERT INTO {Name} VALUES (5, 'b')");
+        await late.ReadAsync(location, null, Token);
+
+        await silos.Create<TableMaintenance>(new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(isAtOnce ? 1 : 31)))
+            .VacuumAsync(Name, isAtOnce ? TimeSpan.Zero : null, Token);
+
+        // These silos have read the log before the vacuum. One still has the file, and the other its tombstone.
+        Assert.Equal(4, (await early.ReadAsync(location, null, Token)).Rows);
+        await late.CheckpointAsync(await late.ReadAsync(location, null, Token), Token);
+        Assert.Empty(await FilesWithTheSecretAsync(silos.UrlOf(Name), "zoe"));
+        Assert.Empty(Directory.GetFileSystemEntries(silos.UrlOf(Name), "*zoe*", SearchOption.AllDirectories));
+        await Assert.ThrowsAsync<SqlFailedException>(
+            () => silos.Client.Sql.QueryAsync(SqlQuery.FromText($"FROM {Name} AT (VERSION => 2) WHERE Shop = '{Secret}'"), Token));
+        await Python.SkipWithoutAsync("deltalake");
+        Assert.Equal("[1, 3, 4, 5]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
+
+        // Without checkpoints, the referee must replay the overwritten commits.
+        if (isAtOnce)
+        {
+            Assert.Equal(2, (await silos.Create<DeltaTables>().ReadAsync(location, 3, Token)).Rows);
+            Array.ForEach(Directory.GetFiles($"{silos.UrlOf(Name)}/_delta_log", "*checkpoint*"), File.Delete);
+            Assert.Equal("[1, 3, 4, 5]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
+        }
+
+        Task RunAsync(string statement) => silos.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
+    }
+
     [LongFact]
     public async Task DeletedValue_InACheckpointsStruct_IsErased_AndCommitsKeepTheirTimes()
     {
@@ -79,7 +120,7 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
 
     private Task<List<string>> FilesWithTheSecretAsync() => FilesWithTheSecretAsync(silos.UrlOf(Name));
 
-    internal static async Task<List<string>> FilesWithTheSecretAsync(string folder)
+    internal static async Task<List<string>> FilesWithTheSecretAsync(string folder, string secret = Secret)
     {
         using var duck = new DuckDB.NET.Data.DuckDBConnection("DataSource=:memory:");
         await duck.OpenAsync(Token);
@@ -88,7 +129,7 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
             using var command = duck.CreateCommand();
             command.CommandText = $"SELECT string_agg(t::VARCHAR) FROM '{file}' t";
             var text = File.ReadAllText(file, Encoding.Latin1) + (Path.GetExtension(file) == ".parquet" ? command.ExecuteScalar() : "");
-            return text.Contains(Secret, StringComparison.Ordinal);
+            return text.Contains(secret, StringComparison.Ordinal);
         })];
     }
 }

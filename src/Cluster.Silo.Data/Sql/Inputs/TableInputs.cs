@@ -52,7 +52,7 @@ internal sealed class TableInputs(DeltaTables logs)
             table = _snapshots[key] = await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
 
         var name = renames ? string.Create(CultureInfo.InvariantCulture, $"{entry.Name}@{table.Version}") : entry.Name;
-        _uses.Add((name, table, use));
+        _uses.Add((name, table.ThrowIfErased(), use));
         return name;
     }
 

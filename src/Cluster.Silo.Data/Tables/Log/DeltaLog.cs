@@ -138,6 +138,10 @@ internal sealed partial class DeltaLog(FileStore store, string root)
                 break;
         }
 
+        // The earlier state may know an erased file by another name than the commit that removes it.
+        if (state.LastErasure > start.Version)
+            return null;
+
         // A missing commit may have been cleaned up, or the table may be a new one in the same folder. Both change the earlier file.
         return (await store.FindAsync(start.Source!.Key, cancellationToken))?.Version == start.Source.Version ? state : null;
     }

@@ -33,6 +33,9 @@ internal sealed record LogState
 
     public ImmutableDictionary<string, TransactionAction> Transactions { get; private init; } = [];
 
+    /// <summary>The last version that has removed an erased file, or the greatest number once one was added.</summary>
+    public long LastErasure { get; private init; } = -1;
+
     public bool IsAppendOnly => bool.TryParse(Setting("delta.appendOnly"), out var isSet) && isSet;
 
     /// <summary>Whether a writer may add deletion vectors.</summary>
@@ -101,6 +104,9 @@ internal sealed record LogState
             Transactions = Transactions.SetItems(
                 actions.Select(action => action.Txn).OfType<TransactionAction>().Select(txn => KeyValuePair.Create(txn.AppId, txn))),
             Added = added,
+            LastErasure = actions.Any(action => ErasedFiles.IsErased(action.Add?.Path ?? "")) ? long.MaxValue
+                : actions.Any(action => ErasedFiles.IsErased(action.Remove?.Path ?? "")) ? Math.Max(version, LastErasure)
+                : LastErasure,
         };
 
         // A checkpoint has a file's removals with each of its vectors, in any order.
