@@ -30,7 +30,7 @@ internal static partial class StreamLog
     public static partial void ResumeFailed(this ILogger logger, Exception exception, string stream);
 
     [LoggerMessage(9, LogLevel.Warning, "Stream {Stream}: a sink has epoch {Published}, but grain storage has {Epoch}, "
-        + "as after a restore. The stream resumes from there, and writes the results since then again.")]
+        + "as after a restore.")]
     public static partial void SinksAhead(this ILogger logger, string stream, long published, long epoch);
 
     [LoggerMessage(10, LogLevel.Warning, "Stream {Stream}: {Losses}")]

@@ -3,6 +3,9 @@ namespace Cluster.Streams;
 /// <summary>A destination for results. An epoch that is republished after a crash takes effect only once.</summary>
 internal interface IStreamSink<T> : IAsyncDisposable
 {
+    /// <summary>Whether the sink would have a result twice if the stream published it again in a later epoch.</summary>
+    bool Appends => false;
+
     /// <summary>The newest epoch that has been published, or 0.</summary>
     ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 

@@ -46,7 +46,7 @@ public sealed class BackupEdgeTests : IDisposable
     }
 
     [LongFact]
-    public async Task Restore_OfAStreamWhoseSinkHasLaterEpochs_LosesNoResult()
+    public async Task Restore_OfAStreamWhoseSinkHasLaterEpochs_WritesNothingTwiceUntilItIsSkipped()
     {
         var (log, copy) = (_folder.File("app.log"), _folder.File("copy.txt"));
         await using var cluster = await RestartingCluster.StartAsync(
@@ -62,7 +62,15 @@ public sealed class BackupEdgeTests : IDisposable
 
         await cluster.RestoreAsync(Backup, replace: true);
 
+        // A program that starts its stream whenever it runs must not decide for its operator.
         var stream = await StartAsync();
+        await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status => status.HeldAt is not null);
+        await StartAsync();
+        var held = await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status => status.HeldAt is not null);
+        Assert.Contains("Remove them first, or the stream writes them again", held.Problem, StringComparison.Ordinal);
+        Assert.Equal("before one two three four", string.Join(' ', File.ReadLines(copy)));
+
+        await stream.SkipAsync(Token);
         await Eventually.TrueAsync(async () => (await stream.GetStatusAsync(Token)).Events == 6, "all lines are read");
         await stream.StopAsync(Token);
         Assert.Equal("before one two three four one two three four new", string.Join(' ', File.ReadLines(copy)));

@@ -155,11 +155,11 @@ internal sealed class StreamSilos(
         return parts;
     });
 
-    public Task<long> LastPublishedAsync() => RepeatAsync(async () =>
+    public Task<(long Any, long Appended)> LastPublishedAsync() => RepeatAsync(async () =>
     {
         var last = await _sinks!.LastPublishedAsync(stopping);
-        if (Record.Run > 0 && last > Record.Epoch)
-            services.Logger.SinksAhead(stream.Plan.Name, last, Record.Epoch);
+        if (Record.Run > 0 && last.Any > Record.Epoch)
+            services.Logger.SinksAhead(stream.Plan.Name, last.Any, Record.Epoch);
 
         return last;
     });

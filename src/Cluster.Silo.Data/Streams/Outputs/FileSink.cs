@@ -27,6 +27,8 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
 
     private ItemFormat<T> _format = createFormat();
 
+    public bool Appends => true;
+
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_file.Open());
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)

@@ -32,6 +32,8 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     private readonly PostgresText _text = new();
     private Func<object, string?>[] _writers = [];
 
+    public bool Appends => table.Keys is null or [];
+
     /// <summary>Checks the table, its columns and its unique index, without writing a row.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
     {

@@ -18,6 +18,8 @@ internal sealed class TableSink<T>(
     private readonly TableUpkeep _upkeep = sink.Keys is null ? new(maintenance, time, logger) : keyed.NewUpkeep();
     private RecordColumns<T>? _columns;
 
+    public bool Appends => sink.Keys is null;
+
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
         // CREATE STREAM creates its keyed table itself.

@@ -20,8 +20,8 @@ internal interface IStreamSilos
     /// <summary>The parts of all sources, without positions.</summary>
     Task<IReadOnlyList<AssignedPart>> FindPartsAsync();
 
-    /// <summary>The last epoch that the sinks have, from this stream or an earlier one of its name; or 0.</summary>
-    Task<long> LastPublishedAsync();
+    /// <summary>The last epoch that any sink and an appending sink have, from this stream or an earlier one of its name; or 0.</summary>
+    Task<(long Any, long Appended)> LastPublishedAsync();
 
     /// <summary>Publishes a record's results or dead letters. Retries until the sinks accept them all or reject some.</summary>
     /// <returns>Whether another driver has taken over, and the results to set aside before the next attempt.</returns>
@@ -89,7 +89,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
 
         var abandoned = _saved.Abandoned.ToList();
-        var epoch = Record.Run == 0 ? await silos.LastPublishedAsync().ConfigureAwait(false) : Record.Epoch;
+        var epoch = Record.Run == 0 ? (await silos.LastPublishedAsync().ConfigureAwait(false)).Any : Record.Epoch;
         if (!await SaveAsync(Record with { Run = Record.Run + 1, Silos = active, Epoch = epoch }).ConfigureAwait(false))
             return Next.End;
 
@@ -136,15 +136,30 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
     /// <summary>
     /// After a restore, the sinks are ahead of the record and would drop new epochs as duplicates. The stream therefore skips past their
-    /// last epoch. A replaced driver also finds the sinks ahead, but its write fails.
+    /// last epoch. If a sink would then get results twice, the stream fails until the user agrees. A replaced driver also finds the sinks
+    /// ahead, but its write fails.
     /// </summary>
     private async Task<bool> PassSinksAsync()
     {
-        var published = _hasAskedSinks ? 0 : await silos.LastPublishedAsync().ConfigureAwait(false);
+        var (published, appended) = _hasAskedSinks ? (0, 0) : await silos.LastPublishedAsync().ConfigureAwait(false);
         _hasAskedSinks = true;
+        if (appended > Record.Epoch && Repetition(appended) is var held && !Record.Skipped.Contains(held.Held.Id))
+        {
+            await SaveAsync(Record with { Phase = StreamPhase.Failed, Error = held.Message, Held = held.Held, Results = [] })
+                .ConfigureAwait(false);
+            return false;
+        }
+
         return published <= Record.Epoch
             || await SaveAsync(Record with { Epoch = published + EpochsPastSinks, Results = [] }).ConfigureAwait(false);
     }
+
+    private static HeldException Repetition(long epoch) => new(
+        new DeadLetter(
+            $"the results up to epoch {epoch}",
+            "a sink",
+            "It has later results than the stream's state, as after a restore. Remove them first, or the stream writes them again"),
+        needsSkip: true);
 
     private async Task<Next> EndEpochAsync()
     {

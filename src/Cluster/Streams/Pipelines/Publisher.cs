@@ -24,6 +24,9 @@ internal abstract class Publisher : IAsyncDisposable
 
     public abstract object Sink { get; }
 
+    /// <inheritdoc cref="IStreamSink{T}.Appends"/>
+    public abstract bool Appends { get; }
+
     /// <summary>The sink's last epoch, from this stream or an earlier one with the same name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
@@ -50,6 +53,8 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
     private readonly Codec<T> _rows = new CodecSet(forKeys: false).Get<T>();
 
     public override object Sink => sink;
+
+    public override bool Appends => sink.Appends;
 
     public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
 

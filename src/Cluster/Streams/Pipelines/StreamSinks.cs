@@ -22,14 +22,17 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     public IEnumerable<int> Outputs(bool ofLetters) =>
         Enumerable.Range(0, code.Outputs.Count).Where(output => code.Outputs[output].TakesDeadLetters == ofLetters);
 
-    /// <summary>The last epoch that a sink has, or 0.</summary>
-    public async Task<long> LastPublishedAsync(CancellationToken cancellationToken)
+    /// <summary>The last epoch that a sink has, and the last that an appending sink has; or 0.</summary>
+    public async Task<(long Any, long Appended)> LastPublishedAsync(CancellationToken cancellationToken)
     {
-        long last = 0;
-        for (var output = 0; output < code.Outputs.Count; output++)
-            last = Math.Max(last, await PublisherOf(output).LastPublishedAsync(cancellationToken).ConfigureAwait(false));
+        var (any, appended) = (0L, 0L);
+        foreach (var publisher in Enumerable.Range(0, code.Outputs.Count).Select(PublisherOf))
+        {
+            var last = await publisher.LastPublishedAsync(cancellationToken).ConfigureAwait(false);
+            (any, appended) = (Math.Max(any, last), Math.Max(appended, publisher.Appends ? last : 0));
+        }
 
-        return last;
+        return (any, appended);
     }
 
     /// <summary>Publishes a record's epoch to one sink, or returns the results that must be set aside first.</summary>

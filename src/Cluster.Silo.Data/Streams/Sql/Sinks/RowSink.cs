@@ -9,6 +9,8 @@ internal sealed class RowSink<T>(IStreamSink<T> inner, SqlSink sink, Func<string
 {
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => inner.LastPublishedAsync(cancellationToken);
 
+    public bool Appends => inner.Appends;
+
     public ValueTask PublishAsync(long epoch, IReadOnlyList<string> items, CancellationToken cancellationToken) =>
         PublishAsync(epoch, items, [], cancellationToken);
 
