@@ -1,4 +1,5 @@
 using Cluster;
+using Cluster.Shared;
 using Cluster.Silo;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Storage;
@@ -43,7 +44,7 @@ public static class SqliteSiloBuilderExtensions
         services.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (Identity, Identity));
         services.AddOptions<ClusterRegistersOptions>().Configure(registers => registers.Folder ??= Path.Combine(path, "registers"));
         services.Configure<ClusterFilesOptions>(files => files.Databases.Add(Path.Combine(path, "cluster.db")));
-        services.Configure<ClusterFilesOptions>(files => files.MainFolder = Path.Combine(path, "files"));
+        services.Configure<ClusterFilesOptions>(files => files.MainFolder = Disk.CreatePrivateFolder(Path.Combine(path, "files")));
         builder.AddLocalIdentity();
         return builder;
     }

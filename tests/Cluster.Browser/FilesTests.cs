@@ -93,6 +93,22 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
+    public async Task Backup_IsDownloadedOnlyByAnOperator()
+    {
+        const string Token = "the-token-of-a-developer";
+        var (backup, other) = (UrlOf("kept/monday"), UrlOf("kept/other"));
+        await SendAsync(cluster.Http, "PUT", backup, "Cluster backup\nregisters");
+        await SendAsync(cluster.Http, "PUT", other, "Cluster notes");
+        await using var dashboard = await cluster.AnotherDashboardAsync(
+            new() { ["Cluster__Dashboard__Users__ada__Token"] = Token, ["Cluster__Dashboard__Users__ada__Roles"] = "developer" }, Token);
+        using var ada = dashboard.Client(Token);
+
+        Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "GET", backup));
+        Assert.Equal("Cluster notes", await ada.GetStringAsync(other, Cancel));
+        Assert.Equal(HttpStatusCode.OK, await SendAsync(cluster.Http, "GET", backup));
+    }
+
+    [LongFact]
     public async Task Page_UploadsReplacesDownloadsDeletesAndQueries()
     {
         const string Name = "O'Neil & <b>100% #1+.csv";

@@ -10,28 +10,33 @@ internal sealed class BackupCommand : CliCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine or in a store, or - for a pipe." };
     private readonly Option<bool> _verify = new("--verify") { Description = "Only verify the file. A local one needs no cluster." };
-    private readonly Option<bool> _tables = new("--tables") { Description = "Include the managed tables. FILE must be in a store." };
 
-    public BackupCommand() : base("backup", "Saves registers, transactions, sagas and grain storage to a file, while the cluster runs.")
+    private readonly Option<BackupParts[]> _without = new("--without")
+    {
+        Description = "Leave out tables, reminders, or files: your own in the store main, and tables with a LOCATION. Can be repeated.",
+        HelpName = "PART",
+    };
+
+    public BackupCommand() : base("backup", "Saves registers, grain storage, tables and reminders to a file, while the cluster runs.")
     {
         Add(_file);
         Add(_verify);
-        Add(_tables);
+        Add(_without);
+        Add(new Option<bool>("--tables") { Description = "Include the managed tables, as is the default.", Hidden = true });
     }
 
     public override IReadOnlyList<string> Examples =>
     [
-        "cluster backup monday.backup", "cluster backup monday.backup --verify", "cluster backup store://vault/monday.backup --tables",
-        "cluster backup - | gzip > monday.backup.gz",
+        "cluster backup monday.backup", "cluster backup monday.backup --verify", "cluster backup store://vault/monday.backup",
+        "cluster backup monday.backup --without files", "cluster backup - | gzip > monday.backup.gz",
     ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var file = PathOf(context, _file);
-        var (verifies, withTables) = (context.Arguments.GetValue(_verify), context.Arguments.GetValue(_tables));
+        var verifies = context.Arguments.GetValue(_verify);
+        var without = (context.Arguments.GetValue(_without) ?? []).Aggregate(BackupParts.None, (all, part) => all | part);
         var takesOutput = !verifies && BackupPipe.IsStandard(file);
-        if (withTables && !StorePaths.IsStorePath(file))
-            throw new CommandFailedException(ExitCode.Usage, "--tables needs a path in a store, such as store://vault/monday.backup.");
         if (takesOutput && context.Json)
             throw new CommandFailedException(ExitCode.Usage, "The backup and --json cannot share standard output. Omit --json.");
 
@@ -39,7 +44,7 @@ internal sealed class BackupCommand : CliCommand
         using var pipe = await BackupPipe.OpenAsync(context.Terminal, file, access, cancellationToken);
         var summary = verifies
             ? await VerifyAsync(context, file, pipe, cancellationToken)
-            : await CreateAsync(context, pipe?.File ?? file, withTables, cancellationToken);
+            : await CreateAsync(context, pipe?.File ?? file, without, cancellationToken);
         if (!verifies && pipe is not null)
             await pipe.SendAsync(cancellationToken);
 
@@ -87,11 +92,12 @@ internal sealed class BackupCommand : CliCommand
         + $"{Count(backup.TransactionalGrains, "transactional grain")}, {Count(backup.Sagas, "saga")} "
         + $"and {Count(backup.GrainStates, "grain state")}";
 
-    private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, bool withTables, CancellationToken token)
+    private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, BackupParts without, CancellationToken token)
     {
         await using var connection = await context.ConnectAsync(token);
+        var backups = connection.Client.Backups.Without(without);
         return StorePaths.IsStorePath(file)
-            ? await connection.Client.Backups.CreateInStoreAsync(file, withTables, token)
-            : await connection.Client.Backups.CreateAsync(file, new TransferProgress(context, "written"), token);
+            ? await backups.CreateInStoreAsync(file, withTables: true, token)
+            : await backups.CreateAsync(file, new TransferProgress(context, "written"), token);
     }
 }

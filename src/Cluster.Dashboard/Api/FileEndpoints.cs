@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Net.Mime;
+using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Files;
+using Cluster.Storage;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -42,6 +44,10 @@ internal static class FileEndpoints
         [Description(FilePath)] string path, HttpResponse response, ClusterConnection cluster, CancellationToken cancellationToken)
     {
         var content = await cluster.Client.Files.OpenAsync(path, cancellationToken);
+        if (!response.HttpContext.User.IsInRole(AccessRoles.Operator) && await BackupMarks.MatchAsync(path, content, cancellationToken))
+            throw new AccessDeniedException($"{path} belongs to a backup. Downloading it requires the role {AccessRoles.Operator}.");
+
+        content.Position = 0;
 
         // A page or script that a user uploaded must never run in the dashboard's origin.
         response.Headers.ContentSecurityPolicy = "default-src 'none'; sandbox";

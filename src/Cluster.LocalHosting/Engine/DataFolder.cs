@@ -19,7 +19,7 @@ internal sealed class DataFolder : IDisposable
         _lock = lockFile;
         Run = RunRecord.Begin(Path.Combine(path, "run"));
         DeleteFilesOfTheRun();
-        Directory.CreateDirectory(Path.Combine(path, "work"));
+        Disk.CreatePrivateFolder(Path.Combine(path, "work"));
     }
 
     public string FolderPath { get; }
@@ -41,8 +41,9 @@ internal sealed class DataFolder : IDisposable
     {
         try
         {
-            Directory.CreateDirectory(Path.Combine(path, "logs"));
-            Directory.CreateDirectory(Path.Combine(path, "jobs"));
+            DataFolders.Create(path, "logs", "jobs", "files");
+            Disk.MakePrivate(Path.Combine(path, "redis"));
+            Disk.MakePrivate(Path.Combine(path, "dashboard"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

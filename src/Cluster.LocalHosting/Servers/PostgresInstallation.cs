@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using Cluster.LocalHosting.Processes;
 using Cluster.Shared;
@@ -38,6 +39,9 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
         if (Account is not null)
         {
             var parent = Path.GetDirectoryName(folder)!;
+            if (!OperatingSystem.IsWindows() && DataFolders.IsOwn(Directory.CreateDirectory(parent)))
+                UnixAccess.LetPass(parent, uint.Parse(Account.Group, CultureInfo.InvariantCulture));
+
             await RunAsync(new ProcessSpec(
                 Account.Setpriv, [.. Account.Prefix, "/bin/sh", "-c", "cd \"$1\"", "sh", parent], ProcessEnvironment.Inherited(), "/"));
         }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Supervision;
+using Cluster.Shared;
 using StackExchange.Redis;
 
 namespace Cluster.LocalHosting.Servers;
@@ -70,7 +71,7 @@ internal sealed class LocalRedisDriver(ServerProgram program, string folder, int
 
     public override async Task<ProcessSpec?> PrepareAsync(CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(folder);
+        Disk.CreatePrivateFolder(folder);
         var isGarnet = program.Name == ServerProgram.Garnet;
         var file = Path.Combine(folder, isGarnet ? "garnet.conf" : "server.conf");
         await OwnerOnlyFile.WriteAsync(file, isGarnet ? GarnetSettings() : RedisSettings(), cancellationToken);

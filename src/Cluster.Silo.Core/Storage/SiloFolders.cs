@@ -33,4 +33,16 @@ internal sealed class SiloFolders(string? chosen, IConfiguration configuration)
     public string RegistersOf(string silo) => Path.GetFullPath(Path.Combine(chosen ?? Path.Combine(DataFolder, "registers"), silo));
 
     public string EventsOf(string silo) => Path.Combine(Root, "events", silo);
+
+    /// <summary>Closes what silos have stored to other accounts, also the logs of silos that have left or were restored.</summary>
+    public void MakePrivate()
+    {
+        if (chosen is null)
+            DataFolders.Create(DataFolder, "registers");
+
+        var folders = Directory.CreateDirectory(RegistersOf("")).GetDirectories()
+            .Where(folder => folder.Name == ".replaced" || File.Exists(Path.Combine(folder.FullName, "map.json")));
+        foreach (var folder in folders.Select(folder => folder.FullName).Append(EventsOf("")))
+            Disk.MakePrivate(folder);
+    }
 }

@@ -20,8 +20,7 @@ internal sealed class SqliteGrainDatabase(string name, string connectionString) 
 
     public override async Task UpgradeAsync(CancellationToken cancellationToken)
     {
-        _source.CreateFolder();
-        await using var connection = _source.Open();
+        await using var connection = _source.Create();
         await ExecuteAsync(connection, null, "PRAGMA journal_mode = WAL", cancellationToken);
         await using var transaction = connection.BeginTransaction(deferred: false);
         await UpgradeAsync(connection, transaction, cancellationToken);

@@ -50,10 +50,7 @@ internal sealed class LockedFolder(string root) : IDisposable
         // The lock comes first, so that no other process mistakes the folder for an orphan.
         var folder = Path.Combine(root, Guid.NewGuid().ToString("N"));
         _lock = new FileStream(folder + LockName, FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        _ = OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(folder)
-            : Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        return folder;
+        return Disk.CreatePrivateFolder(folder);
     }
 
     private static void DeleteIfLeft(string folder)

@@ -18,14 +18,6 @@ namespace Cluster.Silo.Files;
 /// </summary>
 internal static class ProtectedPaths
 {
-    private static readonly string[] OfSilo = ["registers", "events", "storage-format*", "dashboard"];
-
-    private static readonly string[] OfAppHost =
-    [
-        "lock", "run", "logs", "jobs", "work", "redis", "postgres", "postgres.*", "containers.password*", "cluster.db*",
-        "stores.json*", "apphost.json*", "client.json*", "silo.json*", "cluster.secret*",
-    ];
-
     /// <summary>
     /// Keys of the issuer and other programs often share the silo's folder. Kubernetes keeps a secret's files in folders named <c>..*</c>.
     /// </summary>
@@ -57,8 +49,8 @@ internal static class ProtectedPaths
     {
         var folder = Path.TrimEndingDirectorySeparator(folders.DataFolder);
         string[] names = Path.GetFileName(folder) == DefaultFolder.Name ? [""]
-            : File.Exists(Path.Combine(folder, "lock")) ? [.. OfSilo, .. OfAppHost]
-            : OfSilo;
+            : File.Exists(Path.Combine(folder, "lock")) ? [.. DataFolders.OfSilo, .. DataFolders.OfAppHost]
+            : DataFolders.OfSilo;
         var paths = names.Select(name => Path.Combine(folder, name));
         return folders.Chosen is { } own ? paths.Append(own) : paths;
     }

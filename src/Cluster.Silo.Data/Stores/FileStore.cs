@@ -104,11 +104,16 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
 
     /// <summary>Opens a range of a file. The token also cancels later reads.</summary>
     /// <exception cref="StoreException">The store no longer has that version.</exception>
-    public async Task<Stream> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken)
+    public Task<Stream> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken) =>
+        OpenAsync(file, offset, length, readsBackups: false, cancellationToken);
+
+    /// <summary>Opens a range. See <see cref="StoreReader.ReadsBackups"/>.</summary>
+    public async Task<Stream> OpenAsync(StoredFile file, long offset, long length, bool readsBackups, CancellationToken cancellationToken)
     {
         CheckKey(file.Key);
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        var stream = new StoreReader(this, file, offset, Math.Max(0, Math.Min(length, file.Length - offset)), cancellationToken);
+        length = Math.Max(0, Math.Min(length, file.Length - offset));
+        var stream = new StoreReader(this, file, offset, length, cancellationToken) { ReadsBackups = readsBackups };
         await stream.RequestAllAsync().ConfigureAwait(false);
         return stream;
     }
@@ -118,6 +123,13 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     {
         CheckKey(file.Key);
         return new StoreReader(this, file, 0, file.Length, cancellationToken);
+    }
+
+    /// <summary>Like <see cref="OpenSeekable"/>, for a file that may be a backup.</summary>
+    public Stream OpenBackup(StoredFile file, CancellationToken cancellationToken)
+    {
+        CheckKey(file.Key);
+        return new StoreReader(this, file, 0, file.Length, cancellationToken) { ReadsBackups = true };
     }
 
     public async Task<byte[]> ReadAsync(StoredFile file, CancellationToken cancellationToken)

@@ -1,7 +1,9 @@
 using Cluster.Files;
 using Cluster.Formats;
+using Cluster.Security;
 using Cluster.Silo.Security;
 using Cluster.Silo.Tables;
+using Cluster.Storage;
 using Orleans.Concurrency;
 using Orleans.Placement;
 
@@ -50,7 +52,14 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
             rules.CheckDownload(WriteRules.Caller, store.Name, key);
             var piece = new byte[Math.Min(IFilesGrain.PieceBytes, file.Length - offset)];
             var version = new StoredFile(key, file.Length, file.Modified.GetValueOrDefault(), file.Version!);
-            await using var content = await store.OpenAsync(version, offset, piece.Length, cancellationToken);
+            if (WriteRules.Caller is { } program)
+            {
+                await using var head = store.OpenBackup(version, cancellationToken);
+                if (await BackupMarks.MatchAsync(key, head, cancellationToken))
+                    rules.CheckCall(program, new("download a backup", [GuardedCall.Operator]));
+            }
+
+            await using var content = await store.OpenAsync(version, offset, piece.Length, readsBackups: true, cancellationToken);
             await content.ReadExactlyAsync(piece, cancellationToken);
             return piece.AsImmutable();
         });

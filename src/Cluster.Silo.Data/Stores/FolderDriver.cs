@@ -5,6 +5,7 @@ using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Files;
 using Cluster.Silo.Storage.Log;
+using Cluster.Storage;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Stores;
@@ -54,7 +55,7 @@ internal sealed class FolderDriver : IStoreDriver
             try
             {
                 Write(key, id, 0, content.Span);
-                return AtomicFile.TryMove(Staged(key, id), PathOf(key), overwrite, _root);
+                return TryPublish(key, Staged(key, id), overwrite);
             }
             finally
             {
@@ -262,9 +263,28 @@ internal sealed class FolderDriver : IStoreDriver
     private void Write(string key, string uploadId, long offset, ReadOnlySpan<byte> content)
     {
         using var file = Disk.OpenShared(Staged(key, uploadId), FileMode.Open, FileAccess.Write);
+        if (offset == 0 && (BackupMarks.Match(key, content) || File.Exists(Path.Join(_root, key))))
+            Disk.MakePrivate(Staged(key, uploadId));
+
         RandomAccess.Write(file, content, offset);
         File.SetLastWriteTimeUtc(file, TimeOf(uploadId));
         Disk.Flush(file);
+    }
+
+    /// <summary>A file keeps the permissions of the one that it replaces, but a backup stays private.</summary>
+    private bool TryPublish(string key, string staged, bool overwrite)
+    {
+        var path = PathOf(key);
+        if (overwrite && File.Exists(path) && !IsBackup())
+            Disk.CopyAccess(path, staged);
+
+        return AtomicFile.TryMove(staged, path, overwrite, _root);
+
+        bool IsBackup()
+        {
+            using var file = Disk.OpenRead(staged);
+            return BackupMarks.Match(key, file);
+        }
     }
 
     private bool Complete(string key, string uploadId, IReadOnlyList<string> tags)
@@ -275,7 +295,7 @@ internal sealed class FolderDriver : IStoreDriver
             // A missing or short part would leave a hole of zeros.
             var last = new FileInfo(staged).Length - ((tags.Count - 1L) * FileStore.PartBytes);
             return tags.Count > 0 && tags.SequenceEqual(tags.Select((_, i) => Tag(i + 1, i + 1 < tags.Count ? FileStore.PartBytes : last)))
-                ? AtomicFile.TryMove(staged, path, overwrite: true, _root)
+                ? TryPublish(key, staged, overwrite: true)
                 : throw new IOException("a part of the upload is missing or too short");
         }
         catch (FileNotFoundException)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Cluster.Formats;
+using Cluster.Storage;
 
 namespace Cluster.Silo.Stores;
 
@@ -16,6 +17,9 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
 
     /// <summary>The size of the next request. It grows while the caller reads without seeking.</summary>
     private long _window = FirstWindow;
+
+    /// <summary>Whether the caller may read a backup, which has every register and state. Queries, jobs and streams may not.</summary>
+    public bool ReadsBackups { get; init; }
 
     public override bool CanSeek => true;
 
@@ -68,7 +72,7 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime, cancellationToken);
-        var (filled, failures) = (0, 0);
+        var (filled, failures, isAtStart) = (0, 0, start + _position == 0);
         while (filled < buffer.Length && _position < length)
         {
             try
@@ -81,6 +85,12 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
             {
                 CloseResponse();
             }
+        }
+
+        if (!ReadsBackups && BackupMarks.Match(file.Key, buffer.Span[..(isAtStart ? filled : 0)]))
+        {
+            throw new StoreException(
+                $"{store.PathOf(file.Key)} belongs to a backup, which queries, jobs and streams may not read. Leave it out of the path.");
         }
 
         return filled;

@@ -25,6 +25,8 @@ internal abstract record BackupContent
         LockShard = 5,
         Catalog = 6,
         TableCopy = 7,
+        InlineMark = 8,
+        Reminders = 9,
     }
 
     /// <summary>Whether a register holds user data, as opposed to the bookkeeping that even an idle cluster writes.</summary>
@@ -53,7 +55,8 @@ internal abstract record BackupContent
     }
 
     /// <summary>The records of the tables, which directly follow the first record.</summary>
-    public static IEnumerable<BackupContent> ReadTables(Stream file) => Read(file).Skip(1).TakeWhile(next => next is Catalog or TableCopy);
+    public static IEnumerable<BackupContent> ReadTables(Stream file) =>
+        Read(file).Skip(1).TakeWhile(next => next is Catalog or TableCopy or InlineMark);
 
     private static IEnumerable<BackupContent> Read(Stream file)
     {
@@ -101,6 +104,22 @@ internal abstract record BackupContent
             case Kind.TableCopy:
                 return new TableCopy(
                     reader.ReadString(), reader.ReadString(), reader.ReadInt64(), reader.ReadString(), reader.ReadBoolean());
+            case Kind.InlineMark:
+                return new InlineMark();
+            case Kind.Reminders:
+                var entries = new ReminderEntry[reader.ReadCompactInt32()];
+                for (var i = 0; i < entries.Length; i++)
+                {
+                    entries[i] = new()
+                    {
+                        GrainId = GrainId.Parse(reader.ReadString()),
+                        ReminderName = reader.ReadString(),
+                        StartAt = new(reader.ReadInt64(), DateTimeKind.Utc),
+                        Period = new(reader.ReadInt64()),
+                    };
+                }
+
+                return new Reminders(entries);
             default:
                 throw new ClusterException($"The backup has a record of kind {record[0]}, which this version does not know.");
         }
@@ -191,6 +210,29 @@ internal abstract record BackupContent
             writer.Write(Length);
             writer.Write(Name);
             writer.Write(IsNeeded);
+        }
+    }
+
+    /// <summary>Says that the backup has <see cref="InlineCopies"/>.</summary>
+    public sealed record InlineMark : BackupContent
+    {
+        public override void Encode(ByteWriter writer) => writer.Write((byte)Kind.InlineMark);
+    }
+
+    /// <summary>All reminders. Without this record, a restore keeps those of the cluster.</summary>
+    public sealed record Reminders(IReadOnlyList<ReminderEntry> Entries) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Reminders);
+            writer.WriteCompact(Entries.Count);
+            foreach (var entry in Entries)
+            {
+                writer.Write(entry.GrainId.ToString());
+                writer.Write(entry.ReminderName);
+                writer.Write(entry.StartAt.Ticks);
+                writer.Write(entry.Period.Ticks);
+            }
         }
     }
 }

@@ -5,6 +5,7 @@ using Cluster.Formats;
 using Cluster.Messaging.Hosting;
 using Cluster.Shared;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
 using Orleans.Placement;
 
 namespace Cluster.Silo.Backup;
@@ -12,7 +13,8 @@ namespace Cluster.Silo.Backup;
 /// <summary>Holds the state of one backup or upload between client calls, and ends the transfer if the client times out.</summary>
 [GrainType("backup"), Immovable, PreferLocalPlacement]
 internal sealed class BackupGrain(
-    BackupSource source, StoredBackups stored, RestoreSeed seed, TableRestore tables, MessageLimit limit, TimeProvider time)
+    BackupSource source, StoredBackups stored, OmittedFiles omitted, RestoreSeed seed, TableRestore tables, CatalogStorage catalog,
+    DeltaTables logs, MessageLimit limit, TimeProvider time)
     : Grain, IBackupGrain, IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
@@ -49,11 +51,13 @@ internal sealed class BackupGrain(
             await Task.Run(() => seed.DiscardAsync(Id), CancellationToken.None);
     }
 
-    public Task<byte[]> ReadAsync(long offset) => RunAsync(async () =>
+    public Task<byte[]> ReadAsync(long offset, BackupParts without) => RunAsync(async () =>
     {
         if (offset != _sent)
             throw Interrupted();
-        _download ??= BeginBackup();
+        if (_download is null)
+            await omitted.RefuseAsync(without, _ending.Token);
+        _download ??= BeginBackup(without);
         var piece = new byte[PieceBytes];
         var length = await _download.ReadAsync(piece);
         _sent += length;
@@ -78,9 +82,10 @@ internal sealed class BackupGrain(
         await seed.RestoreAsync(Id, replace, tokensAbove, _copies, _skipsDamaged, cancellationToken);
     });
 
-    public async Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken)
+    public async Task<BackupSummary> CreateInStoreAsync(string path, BackupParts without, CancellationToken cancellationToken)
     {
-        var summary = await RunAsync(() => stored.CreateAsync(path, withTables, rereads: _ => _ => true, cancellationToken));
+        await RunAsync(() => omitted.RefuseAsync(without, cancellationToken));
+        var summary = await RunAsync(() => stored.CreateAsync(path, without, rereads: _ => _ => true, cancellationToken));
         return BackupSummary.DescribeDamage(summary.Tables) is { Length: > 0 } damage
             ? throw new ClusterException($"The backup {path} was written, but is incomplete. {damage}")
             : summary;
@@ -134,13 +139,13 @@ internal sealed class BackupGrain(
         $"The transfer was interrupted: its silo has stopped, or received nothing for {IdleTimeout.TotalSeconds:0} s. Try again.");
 
     /// <summary>The pipe applies back-pressure from the client, and propagates the writer's failure.</summary>
-    private Stream BeginBackup()
+    private Stream BeginBackup(BackupParts without)
     {
         var pipe = new Pipe(new PipeOptions(
             pauseWriterThreshold: 4 * PieceBytes, resumeWriterThreshold: 2 * PieceBytes, useSynchronizationContext: false));
         _writing = Task.Run(async () =>
         {
-            Task written = source.WriteAsync(pipe.Writer.AsStream(), tables: null, _ending.Token);
+            Task written = source.WriteAsync(pipe.Writer.AsStream(), without, new(catalog, logs), isInline: true, _ending.Token);
             await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await pipe.Writer.CompleteAsync(written.IsCanceled ? Interrupted() : written.Exception?.InnerException);
         });

@@ -16,6 +16,7 @@ internal static class BackupSiloBuilderExtensions
         services.AddSingleton<RestoreOrders>();
         services.AddSingleton<RestoreSeed>();
         services.AddSingleton<StoredBackups>();
+        services.AddSingleton<StoredReminders>();
         services.AddSingleton<TableRestore>();
         services.AddHealthChecks().AddCheck<BackupHealthCheck>("backup", tags: ["advisory"]);
         services.AddSection<ClusterBackupOptions>(builder.Configuration, ClusterBackupOptions.SectionName);

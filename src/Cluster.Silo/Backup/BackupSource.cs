@@ -1,3 +1,4 @@
+using Cluster.Backup;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.Options;
@@ -7,8 +8,8 @@ namespace Cluster.Silo.Backup;
 
 /// <summary>Writes the state of the running cluster as a backup file.</summary>
 internal sealed class BackupSource(
-    BackupHosts hosts, RestoreOrders orders, RegisterConfigurations configurations, OmittedFiles files, IOptions<ClusterOptions> cluster,
-    TimeProvider time)
+    BackupHosts hosts, RestoreOrders orders, RegisterConfigurations configurations, OmittedFiles files, StoredReminders reminders,
+    IOptions<ClusterOptions> cluster, TimeProvider time)
 {
     /// <summary>How long a backup waits for shards that are changing their replicas.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
@@ -18,23 +19,56 @@ internal sealed class BackupSource(
     /// <summary>Writes wait while the database takes its snapshot.</summary>
     private static readonly TimeSpan SnapshotWithin = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns the files of <paramref name="tables"/> that the backup names. The caller must copy them.</summary>
-    public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(Stream to, TableCut? tables, CancellationToken cancellationToken)
+    /// <summary>Returns the files of tables that the backup names. The caller must copy them, unless they are inline.</summary>
+    public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(
+        Stream to, BackupParts without, TableCut tables, bool isInline, CancellationToken cancellationToken)
+    {
+        using var writer = new BackupWriter(to, cancellationToken);
+        var hasTables = !without.HasFlag(BackupParts.Tables);
+        var (plan, takenAt, copies) = await WriteStateAsync(writer, without, hasTables ? tables : null, isInline, cancellationToken);
+        if (isInline)
+            await InlineCopies.WriteAsync(writer, copies, tables, cancellationToken);
+
+        await EndAsync(writer, plan, takenAt, await files.DescribeAsync(without, cancellationToken));
+        return copies;
+    }
+
+    /// <summary>Writes only the registers of a cut.</summary>
+    public async Task WriteRegistersAsync(Stream to, ClusterCut cut, CutPlan plan, CancellationToken cancellationToken)
+    {
+        using var writer = new BackupWriter(to, cancellationToken);
+        await WriteRecordsAsync(writer, cut, plan, rows: null, [], cancellationToken);
+        await EndAsync(writer, plan, time.GetUtcNow(), []);
+    }
+
+    private async Task<(CutPlan Plan, DateTimeOffset TakenAt, BackupContent.TableCopy[] Copies)> WriteStateAsync(
+        BackupWriter writer, BackupParts without, TableCut? tables, bool isInline, CancellationToken cancellationToken)
     {
         await using var rows = await orders.Storage.OpenSnapshotAsync(cancellationToken);
 
         // The first read replays whole logs, so it precedes the pause of writes.
         var versions = tables is null ? null : await tables.ReadAsync(cancellationToken);
+        var hasReminders = reminders.IsConfigured && !without.HasFlag(BackupParts.Reminders);
         var began = time.GetTimestamp();
         do
         {
             var (silos, _) = await hosts.AskAsync();
             if (Plan([.. silos.Select(silo => silo.Status)]) is not null)
             {
+                var earlier = hasReminders ? await reminders.ReadAsync() : [];
                 await using var cut = new ClusterCut(silos, time);
                 var takenAt = time.GetUtcNow();
                 if (await TryCutAsync(cut, SnapshotAsync) is { } plan)
-                    return await WriteAsync(to, cut, plan, rows, await ListAsync(), takenAt, cancellationToken);
+                {
+                    // Reminders have no snapshot. A grain's state may count on one that was added just before the cut, or removed after it.
+                    var later = hasReminders ? await reminders.ReadAsync() : [];
+                    var content = await ListTablesAsync();
+                    if (hasReminders)
+                        content.Add(new BackupContent.Reminders([.. later.UnionBy(earlier, one => (one.GrainId, one.ReminderName))]));
+
+                    await WriteRecordsAsync(writer, cut, plan, rows, content, cancellationToken);
+                    return (plan, takenAt, [.. content.OfType<BackupContent.TableCopy>()]);
+                }
             }
 
             await Task.Delay(Pause, time, cancellationToken);
@@ -46,12 +80,14 @@ internal sealed class BackupSource(
             + $"answered{(tables is null ? "" : ", and no table changed")}. No backup was written. "
             + "See 'cluster status'; if disks are permanently lost, run 'cluster recover'.");
 
-        async Task<List<BackupContent>?> ListAsync()
+        async Task<List<BackupContent>> ListTablesAsync()
         {
-            if (tables is null)
-                return null;
+            if (tables is null || versions!.Tables.Count + tables.Damage.Count == 0)
+                return [];
 
-            List<BackupContent> content = [new BackupContent.Catalog(versions!.Catalog)];
+            List<BackupContent> content = [new BackupContent.Catalog(versions.Catalog)];
+            if (isInline)
+                content.Add(new BackupContent.InlineMark());
             foreach (var table in versions.Tables)
                 content.AddRange(await tables.ListAsync(table, cancellationToken));
 
@@ -71,14 +107,12 @@ internal sealed class BackupSource(
         }
     }
 
-    /// <summary>Writes the registers of a cut, and the rows of grain storage and the tables where they are given.</summary>
-    public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(
-        Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, List<BackupContent>? tables, DateTimeOffset takenAt,
+    private async Task WriteRecordsAsync(
+        BackupWriter writer, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, List<BackupContent> first,
         CancellationToken cancellationToken)
     {
-        using var writer = new BackupWriter(to, cancellationToken);
         await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity.FirstEpoch));
-        foreach (var content in tables ?? [])
+        foreach (var content in first)
             await writer.WriteAsync(content);
 
         if (rows is not null)
@@ -94,11 +128,10 @@ internal sealed class BackupSource(
             cancellationToken.ThrowIfCancellationRequested();
             await writer.WriteAsync(shard, await cut.ReadAsync(shard, plan));
         }
-
-        var omitted = rows is null ? [] : await files.DescribeAsync(tables is not null, cancellationToken);
-        await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)], omitted);
-        return [.. (tables ?? []).OfType<BackupContent.TableCopy>()];
     }
+
+    private Task EndAsync(BackupWriter writer, CutPlan plan, DateTimeOffset takenAt, string[] omitted) =>
+        writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)], omitted);
 
     private CutPlan? Plan(IReadOnlyList<BackupHostStatus> silos) =>
         configurations.Latest is { } map ? CutPlan.ForBackup(silos, map.Identity) : null;

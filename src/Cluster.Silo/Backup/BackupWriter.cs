@@ -22,6 +22,7 @@ internal sealed class BackupWriter : IDisposable
     private long _participants;
     private long _sagas;
     private long _rows;
+    private bool _hasEndedRecords;
 
     public BackupWriter(Stream to, CancellationToken cancellationToken)
     {
@@ -62,10 +63,18 @@ internal sealed class BackupWriter : IDisposable
         }
     }
 
+    /// <summary>Writes bytes after the last record.</summary>
+    public ValueTask AppendAsync(ReadOnlyMemory<byte> bytes)
+    {
+        EndRecords();
+        _buffer.WriteBytes(bytes.Span);
+        return _buffer.Length < FlushBytes ? ValueTask.CompletedTask : FlushAsync();
+    }
+
     /// <summary>Writes the summary and the checksum.</summary>
     public async Task EndAsync(DateTimeOffset takenAt, string clusterId, IReadOnlyList<string> absentSilos, IEnumerable<string> omitted)
     {
-        WriteLength(0);
+        EndRecords();
         _buffer.WriteBytes(BackupFile.Tail(new BackupSummary
         {
             TakenAt = takenAt,
@@ -97,6 +106,13 @@ internal sealed class BackupWriter : IDisposable
                 _sagas++;
                 break;
         }
+    }
+
+    private void EndRecords()
+    {
+        if (!_hasEndedRecords)
+            WriteLength(0);
+        _hasEndedRecords = true;
     }
 
     private void WriteLength(int length)

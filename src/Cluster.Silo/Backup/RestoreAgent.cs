@@ -6,6 +6,7 @@ using Cluster.Silo.Storage.Log;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Storage;
 
 namespace Cluster.Silo.Backup;
 
@@ -17,6 +18,7 @@ namespace Cluster.Silo.Backup;
 internal sealed partial class RestoreAgent(
     RestoreOrders orders,
     FrozenReplicas frozen,
+    StoredReminders reminders,
     ReplicaStorage storage,
     ILocalSiloDetails local,
     IHostApplicationLifetime lifetime,
@@ -98,9 +100,11 @@ internal sealed partial class RestoreAgent(
     private async Task PrepareAsync(CancellationToken cancellationToken)
     {
         var (order, eTag) = await orders.ReadAsync();
-        for (var reported = ""; order is { IsPending: true }; (order, eTag) = await orders.ReadAsync())
+        var reported = "";
+        for (; order is { IsPending: true } or { AwaitsReminders: true, Abandoned: null }; (order, eTag) = await orders.ReadAsync())
         {
-            if (await StepAsync(order, eTag!) is not { } awaited)
+            var step = order.IsPending ? StepAsync(order, eTag!) : ReplaceRemindersAsync(order, eTag!, cancellationToken);
+            if (await step is not { } awaited)
                 continue;
             if (awaited != reported)
                 LogWaiting(logger, reported = awaited);
@@ -159,6 +163,26 @@ internal sealed partial class RestoreAgent(
         {
             await AbandonAsync(order, $"The database of grain storage refused the new state: {refusal.Message}");
         }
+    }
+
+    /// <summary>Reminders may be in another database, so they follow the transaction. Returns the seed's name if it is awaited.</summary>
+    private async Task<string?> ReplaceRemindersAsync(RestoreOrder order, string eTag, CancellationToken cancellationToken)
+    {
+        if (order.Seed != local.Name && !RegisterMaster.GivenUp(options.Value).Contains(order.Seed))
+            return order.Seed;
+
+        if (new StagedState(storage.Folder, order.Id) is { IsWaiting: true, Reminders: { } saved })
+            await reminders.ReplaceAsync(saved, cancellationToken);
+        try
+        {
+            await orders.WriteAsync(order with { AwaitsReminders = false }, eTag);
+        }
+        catch (InconsistentStateException)
+        {
+            // Another silo has also found that the seed is given up.
+        }
+
+        return null;
     }
 
     private Task AbandonAsync(RestoreOrder order, string reason)

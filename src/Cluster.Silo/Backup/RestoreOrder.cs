@@ -32,6 +32,9 @@ internal sealed record RestoreOrder(Guid Id, string Seed, long Floor, bool IsRec
     /// <summary>Why the order was abandoned, or null if it is pending or applied.</summary>
     public string? Abandoned { get; init; }
 
+    /// <summary>Whether the seed must still replace the reminders, after the order is applied and before any silo starts.</summary>
+    public bool AwaitsReminders { get; init; }
+
     [JsonIgnore]
     public bool IsPending => Abandoned is null && Applied != Floor;
 

@@ -13,6 +13,7 @@ internal sealed class RestoreSeed(
     BackupHosts hosts,
     BackupSource source,
     TableRestore tables,
+    StoredReminders reminders,
     RestoreOrders orders,
     ReplicaStorage storage,
     RegisterSpace space,
@@ -51,13 +52,18 @@ internal sealed class RestoreSeed(
         var staged = Stage(id);
         await using var file = File.OpenRead(staged.BackupPath);
         var summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
+        var saved = SavedTables.Read(file, () => File.OpenRead(staged.BackupPath));
+        var savedReminders = staged.Reminders;
+        if (savedReminders is [_, ..] && !reminders.IsConfigured)
+            throw new ClusterException("The backup has reminders. Nothing was changed. Configure Orleans:Reminders on all silos first.");
 
         // Copying can take long, so it comes before the floor and the lock epochs are chosen.
-        if (await tables.RestoreAllAsync(SavedTables.Read(file), copies, id, skipsDamaged, cancellationToken) is { } catalog)
+        if (await tables.RestoreAllAsync(saved, copies, id, skipsDamaged, cancellationToken) is { } catalog)
             staged.SaveCatalog(catalog);
         var floor = await BuildAsync(staged, summary.TakenAt, tokensAbove, cancellationToken);
         await CheckAsync(mayReplace);
-        await OrderAsync(new(id, local.Name, floor, IsRecovery: false) { Convergent = staged.Convergent }, cancellationToken);
+        var order = new RestoreOrder(id, local.Name, floor, IsRecovery: false) { Convergent = staged.Convergent };
+        await OrderAsync(order with { AwaitsReminders = savedReminders is not null && reminders.IsConfigured }, cancellationToken);
     }
 
     public async Task<RecoveryPlan> PlanRecoveryAsync(string? from)
@@ -78,7 +84,7 @@ internal sealed class RestoreSeed(
 
         var staged = Stage(id);
         await using (var file = staged.CreateBackup())
-            await source.WriteAsync(file, cut, plan, rows: null, tables: null, time.GetUtcNow(), cancellationToken);
+            await source.WriteRegistersAsync(file, cut, plan, cancellationToken);
 
         var floor = await BuildAsync(staged, time.GetUtcNow(), tokensAbove, cancellationToken);
         if (!await cut.LeaveHeldAsync(HoldUntilStopped))
@@ -144,7 +150,7 @@ internal sealed class RestoreSeed(
         }
 
         await using var rows = await orders.Storage.OpenSnapshotAsync(CancellationToken.None);
-        return await rows.ReadAsync(withPayloads: false).AnyAsync(BackupContent.IsData);
+        return await rows.ReadAsync(withPayloads: false).AnyAsync(BackupContent.IsData) || await reminders.ReadAsync() is [_, ..];
     }
 
     /// <summary>

@@ -41,6 +41,10 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     public IEnumerable<GrainRow> Rows => BackupContent.ReadAll(BackupPath).OfType<BackupContent.Row>().Select(row => row.Value);
 
+    /// <summary>Null for a backup without reminders.</summary>
+    public IReadOnlyList<ReminderEntry>? Reminders =>
+        BackupContent.ReadAll(BackupPath).OfType<BackupContent.Reminders>().FirstOrDefault()?.Entries;
+
     /// <summary>About how much memory the registers will take. Known after <see cref="BuildAsync"/>.</summary>
     public long Bytes { get; private set; }
 
@@ -69,7 +73,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     public FileStream CreateBackup()
     {
-        Directory.CreateDirectory(_folder);
+        Disk.CreatePrivateFolder(_folder);
         return new FileStream(BackupPath, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read);
     }
 

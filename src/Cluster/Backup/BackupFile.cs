@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Cluster.Storage;
 
 namespace Cluster.Backup;
 
 /// <summary>
-/// The layout of a backup file: the signature, the format version, records that only silos parse, the summary, its length, and the SHA-256
-/// of all preceding bytes.
+/// The layout of a backup file: the signature, the format version, records and tables' files that only silos parse, the summary, its
+/// length, and the SHA-256 of all preceding bytes.
 /// </summary>
 internal static class BackupFile
 {
@@ -14,13 +15,13 @@ internal static class BackupFile
 
     private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
 
-    public static ReadOnlySpan<byte> Signature => "Cluster backup\n"u8;
+    public static ReadOnlySpan<byte> Signature => BackupMarks.Signature;
 
     /// <summary>The data that no backup contains, whatever the cluster holds.</summary>
     public static IReadOnlyList<string> AlwaysOmitted { get; } =
     [
         "in-memory registers, lock holders, and pushed events that no stream had processed",
-        "reminders, and grain storage other than Default",
+        "grain storage other than Default",
     ];
 
     /// <summary>The offset of the first record.</summary>
@@ -73,7 +74,7 @@ internal static class BackupFile
         if (!tail.AsSpan(sizeof(int)).SequenceEqual(checksum))
             throw Damaged(name);
 
-        file.Position = file.Length - TailBytes - BinaryPrimitives.ReadInt32LittleEndian(tail);
+        file.Position = FindSummary(file);
         using var reader = new BinaryReader(file, System.Text.Encoding.UTF8, leaveOpen: true);
         return new BackupSummary
         {
@@ -88,10 +89,19 @@ internal static class BackupFile
             // A summary that 0.3.0 wrote ends before this field.
             Omitted = file.Position < file.Length - TailBytes
                 ? reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                : ["the files of all tables and stores", .. AlwaysOmitted],
+                : ["the files of all tables and stores", "reminders", .. AlwaysOmitted],
             Bytes = file.Length,
             Checksum = Convert.ToHexStringLower(checksum),
         };
+    }
+
+    /// <summary>Returns the offset of the summary.</summary>
+    public static long FindSummary(Stream file)
+    {
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        file.Position = file.Length - TailBytes;
+        file.ReadExactly(length);
+        return file.Length - TailBytes - BinaryPrimitives.ReadInt32LittleEndian(length);
     }
 
     /// <summary>Copies bytes, and returns their SHA-256.</summary>

@@ -10,11 +10,12 @@ public sealed partial class ClusterBackups
     /// </param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     /// <exception cref="ClusterException">
-    /// The backup failed, or the path refers to something other than a backup. If only some tables cannot be read, the backup is written
-    /// without them, and the message names them.
+    /// As for <see cref="CreateAsync"/>. If only some tables cannot be read, the backup is written without them, and the message names
+    /// them.
     /// </exception>
     public Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken = default) =>
-        InStoreAsync(path, grain => grain.CreateInStoreAsync(path, withTables, cancellationToken));
+        InStoreAsync(
+            path, grain => grain.CreateInStoreAsync(path, withTables ? _without : _without | BackupParts.Tables, cancellationToken));
 
     /// <summary>Has a silo verify the checksums of a backup in a store, including those of its tables' files.</summary>
     /// <exception cref="ClusterException">The file is not a backup, or a part of it is missing or corrupt.</exception>

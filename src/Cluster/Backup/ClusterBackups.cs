@@ -10,19 +10,27 @@ namespace Cluster.Backup;
 public sealed partial class ClusterBackups
 {
     private readonly IGrainFactory _grains;
+    private readonly BackupParts _without;
 
-    internal ClusterBackups(IGrainFactory grains) => _grains = grains;
+    internal ClusterBackups(IGrainFactory grains, BackupParts without = BackupParts.None) => (_grains, _without) = (grains, without);
+
+    /// <summary>Returns an instance whose new backups leave out some parts.</summary>
+    public ClusterBackups Without(BackupParts parts) => new(_grains, _without | parts);
 
     /// <summary>
-    /// Writes a consistent snapshot of the durable registers, transactions, sagas and the grain storage named <c>Default</c> to a file. The
-    /// snapshot is a state that a crash of all silos and the database during this call could have left. Writes pause briefly.
+    /// Writes a consistent snapshot of the durable registers, transactions, sagas, managed tables, reminders and the grain storage named
+    /// <c>Default</c> to a file. The snapshot is a state that a crash of all silos and the database during this call could have left.
+    /// Writes pause briefly.
     /// </summary>
     /// <param name="path">
     /// The path of the file on this machine. The file appears only when it is complete, and replaces an earlier backup with the same name.
     /// </param>
     /// <param name="progress">Receives the number of bytes written so far.</param>
     /// <param name="cancellationToken">Cancels the backup. No file is left behind.</param>
-    /// <exception cref="ClusterException">The backup failed, or the path refers to something other than a backup.</exception>
+    /// <exception cref="ClusterException">
+    /// The backup failed, the path refers to something other than a backup, or the cluster has <see cref="BackupParts.Files"/> that were
+    /// not left out.
+    /// </exception>
     public async Task<BackupSummary> CreateAsync(
         string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -175,11 +183,11 @@ public sealed partial class ClusterBackups
             throw new ClusterException($"{path} exists and is not a backup. Delete it, or choose another name.");
     }
 
-    private static async Task<BackupSummary> DownloadAsync(
+    private async Task<BackupSummary> DownloadAsync(
         IBackupGrain grain, string path, IProgress<long>? progress, CancellationToken cancellationToken)
     {
         using var file = Disk.CreatePrivate(path);
-        while (await grain.ReadAsync(file.Position).WaitAsync(cancellationToken).ConfigureAwait(false) is { Length: > 0 } piece)
+        while (await grain.ReadAsync(file.Position, _without).WaitAsync(cancellationToken).ConfigureAwait(false) is [_, ..] piece)
         {
             await file.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
             progress?.Report(file.Position);

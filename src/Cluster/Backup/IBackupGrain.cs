@@ -6,7 +6,7 @@ internal interface IBackupGrain : IGrainWithGuidKey
 {
     /// <summary>Returns the next piece of a backup. Offset 0 starts the backup, and an empty piece marks the end.</summary>
     [Alias("Read"), ResponseTimeout("00:02:00")]
-    Task<byte[]> ReadAsync(long offset);
+    Task<byte[]> ReadAsync(long offset, BackupParts without);
 
     /// <summary>Checks that a restore may begin, and returns the maximum piece size.</summary>
     [Alias("BeginRestore"), ResponseTimeout("00:01:00")]
@@ -17,11 +17,11 @@ internal interface IBackupGrain : IGrainWithGuidKey
     Task WriteAsync(long offset, byte[] piece);
 
     /// <summary>Prepares the state that was sent, and orders the silos to restart with it.</summary>
-    [Alias("Restore"), ResponseTimeout("01:00:00")]
+    [Alias("Restore"), ResponseTimeout("12:00:00")]
     Task RestoreAsync(bool replace, long tokensAbove, CancellationToken cancellationToken);
 
     [Alias("CreateInStore"), ResponseTimeout("12:00:00")]
-    Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken);
+    Task<BackupSummary> CreateInStoreAsync(string path, BackupParts without, CancellationToken cancellationToken);
 
     [Alias("VerifyInStore"), ResponseTimeout("12:00:00")]
     Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken);

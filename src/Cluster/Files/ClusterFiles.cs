@@ -1,5 +1,6 @@
 using System.Buffers;
 using Cluster.Shared;
+using Cluster.Storage;
 
 namespace Cluster.Files;
 
@@ -144,18 +145,28 @@ public sealed class ClusterFiles
         var partial = Path.Combine(Directory.CreateDirectory(Path.GetDirectoryName(target)!).FullName, $".{Guid.NewGuid():N}.partial");
         try
         {
-            using (var output = File.Create(partial))
+            var isBackup = false;
+            using (var output = Disk.CreateDraft(partial, target))
             {
                 while (output.Position < file.Length)
                 {
                     var piece = await _calls.CallAsync(
                         grain => grain.ReadAsync(file, output.Position, cancellationToken), cancellationToken).ConfigureAwait(false);
+                    if (output.Position == 0 && BackupMarks.Match(file.Path, piece.Value))
+                    {
+                        isBackup = true;
+                        Disk.MakePrivate(partial);
+                    }
+
                     await output.WriteAsync(piece.Value, cancellationToken).ConfigureAwait(false);
                     progress?.Report(output.Position);
                 }
 
                 Disk.Flush(output);
             }
+
+            if (!isBackup)
+                Disk.CopyAccess(target, partial);
 
             Disk.Replace(partial, target);
             return file;

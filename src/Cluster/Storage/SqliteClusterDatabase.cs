@@ -43,8 +43,7 @@ internal sealed class SqliteClusterDatabase(string connectionString) : IDisposab
 
         lock (_schemaGate)
         {
-            _source.CreateFolder();
-            using var connection = _source.Open();
+            using var connection = _source.Create();
 
             // The mode is a property of the file and cannot be set inside a transaction; setting it again is harmless.
             connection.Execute("PRAGMA journal_mode = WAL");

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Cluster.Shared;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.Storage;
@@ -31,8 +32,18 @@ internal sealed class SqliteDataSource : DbDataSource
 
     public override string ConnectionString { get; }
 
-    /// <summary>Creates the database file's parent folder.</summary>
-    public void CreateFolder() => Directory.CreateDirectory(Path.GetDirectoryName(File)!);
+    /// <summary>Opens the first connection. It creates the file and its folder if necessary, and closes them to other accounts.</summary>
+    public SqliteConnection Create()
+    {
+        DataFolders.Create(Path.GetDirectoryName(File)!);
+
+        // SQLite must create the file, because closing another handle would release its locks. New side files get the file's mode.
+        var connection = Open();
+        foreach (var suffix in (string[])["", "-wal", "-shm"])
+            Disk.MakePrivate(File + suffix);
+
+        return connection;
+    }
 
     public SqliteConnection Open() => (SqliteConnection)OpenDbConnection();
 

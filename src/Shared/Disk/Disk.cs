@@ -52,6 +52,48 @@ internal static class Disk
             UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
         });
 
+    /// <summary>Creates a folder unless it exists, and closes it to other accounts. Returns its path.</summary>
+    public static string CreatePrivateFolder(string path)
+    {
+        Directory.CreateDirectory(path);
+        MakePrivate(path);
+        return path;
+    }
+
+    /// <summary>Closes a file or a folder to other accounts, if it exists.</summary>
+    public static void MakePrivate(string path) => ChangeAccess(path, () =>
+    {
+        if (OperatingSystem.IsWindows())
+            WindowsAccess.MakePrivate(path);
+        else
+            UnixAccess.MakePrivate(path);
+    });
+
+    /// <summary>Opens an empty file, without a buffer, for <see cref="ReplaceContent"/>. It is private if the target exists.</summary>
+    public static FileStream CreateDraft(string path, string target)
+    {
+        if (File.Exists(target))
+            CreatePrivate(path, FileMode.Create).Dispose();
+
+        return new(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0);
+    }
+
+    /// <summary>Replaces a user's file as <see cref="Replace"/> does, and keeps its permissions.</summary>
+    public static void ReplaceContent(string draft, string target)
+    {
+        CopyAccess(target, draft);
+        Replace(draft, target);
+    }
+
+    /// <summary>Gives a file the permissions of another, if that exists.</summary>
+    public static void CopyAccess(string model, string path) => ChangeAccess(model, () =>
+    {
+        if (OperatingSystem.IsWindows())
+            WindowsAccess.Copy(model, path);
+        else
+            UnixAccess.Copy(model, path);
+    });
+
     /// <summary>Renames a file atomically, over any file of the new name. Of several callers with one source, only one succeeds.</summary>
     public static void Replace(string source, string target) => Repeat(WindowsNames.Checked(target), () =>
     {
@@ -156,6 +198,19 @@ internal static class Disk
             WindowsFiles.FlushFolder(folder);
         else
             UnixFiles.FlushFolder(folder, isRequired);
+    }
+
+    private static void ChangeAccess(string existing, Action change)
+    {
+        try
+        {
+            if (Path.Exists(existing))
+                change();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
+        {
+            // The file is gone, its file system has no permissions, or another account owns it, as with a volume in Kubernetes.
+        }
     }
 
     private static void Repeat(string path, Action operation, bool isOpening = false)

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Security.AccessControl;
-using System.Security.Principal;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Shared;
@@ -31,10 +30,7 @@ internal static class WindowsFiles
     [SupportedOSPlatform("windows")]
     public static FileStream CreatePrivate(string path, FileMode mode)
     {
-        using var account = WindowsIdentity.GetCurrent();
-        var security = new FileSecurity();
-        security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
-        security.AddAccessRule(new FileSystemAccessRule(account.User!, FileSystemRights.FullControl, AccessControlType.Allow));
+        var security = WindowsAccess.OwnerOnly<FileSecurity>();
         return new FileInfo(path)
             .Create(mode, FileSystemRights.Read | FileSystemRights.Write, FileShare.Read, bufferSize: 4096, FileOptions.None, security);
     }

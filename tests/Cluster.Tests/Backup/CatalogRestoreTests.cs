@@ -1,3 +1,4 @@
+using Cluster.Backup;
 using Cluster.Sql;
 using Cluster.Tests.Sql;
 
@@ -8,7 +9,7 @@ public sealed class CatalogRestoreTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Restore_BringsBackNamesAndViews_AndLeavesTheFilesAsTheyAre()
+    public async Task Restore_WithoutTables_BringsBackNamesAndViews_AndLeavesTheFilesAsTheyAre()
     {
         using var store = new TemporaryFolder();
         using var folder = new TemporaryFolder();
@@ -16,7 +17,7 @@ public sealed class CatalogRestoreTests
             1, new() { ["Cluster:Stores:main:Url"] = store.Path, ["Cluster:Sql:Worker"] = QueryFiles.Worker });
         await RunAsync(
             "CREATE TABLE kept AS SELECT 1 AS n", "CREATE VIEW total AS SELECT sum(n)::INT FROM kept", "CREATE TABLE gone (n INT)");
-        await cluster.Client.Backups.CreateAsync(folder.File("backup"), cancellationToken: Token);
+        await cluster.Client.Backups.Without(BackupParts.Tables).CreateAsync(folder.File("backup"), cancellationToken: Token);
         await RunAsync("INSERT INTO kept VALUES (2)", "DROP VIEW total", "DROP TABLE gone", "CREATE TABLE later AS SELECT 5");
 
         await Assert.ThrowsAsync<ClusterException>(() => cluster.Client.Backups.RestoreAsync(folder.File("backup"), false, 0, null, Token));

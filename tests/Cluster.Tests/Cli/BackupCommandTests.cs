@@ -28,7 +28,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await cluster.Client.Sql.ExecuteAsync($"CREATE TABLE sales AS SELECT 1 AS x", Token);
         await cluster.Client.Sql.ExecuteAsync($"CREATE TABLE stock AS SELECT 2 AS x", Token);
         await cluster.Client.Registers.Get<int>("kept").WriteAsync(1, cancellationToken: Token);
-        var backup = (await RunAsync(() => cluster.Client, "backup", "monday", "--json")).Document;
+        var backup = (await RunAsync(() => cluster.Client, "backup", "monday", "--without", "tables", "--json")).Document;
         var file = backup.GetProperty("file").GetString()!;
         await File.WriteAllBytesAsync($"{file}.cut", (await File.ReadAllBytesAsync(file, Token))[..^1], Token);
         await File.WriteAllTextAsync($"{file}.txt", "notes", Token);
@@ -39,7 +39,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         Assert.Contains(backup.GetProperty("checksum").GetString()!, verified.Output);
         Assert.Matches(@"(?s)Not in this file:.*sales, stock.*the files of the store main.*in-memory registers", verified.Error);
         await AssertRefusedAsync(ExitCode.Failed, "There is no backup file store://main/b", "restore", "store://main/b");
-        await AssertRefusedAsync(ExitCode.Usage, "--tables needs a path in a store", "backup", "tuesday", "--tables");
+        await AssertRefusedAsync(ExitCode.Usage, "rows", "backup", "tuesday", "--without", "rows");
         Assert.Equal(ExitCode.Ok, (await RunAsync(() => cluster.Client, "backup", "store://main/b", "--tables")).ExitCode);
         await AssertRefusedAsync(ExitCode.Failed, "Pass --replace", "restore", "store://main/b");
         var check = await RunAsync(() => cluster.Client, "backups", "check", "store://main");
@@ -60,6 +60,11 @@ public sealed class BackupCommandTests : IAsyncLifetime
             Assert.Contains(written.GetProperty("checksum").GetString()!, (await reading).Output);
         }
 
+        store.Write("raw/sales.csv", "x\n1\n");
+        await AssertRefusedAsync(ExitCode.Failed, "such as store://main/raw/sales.csv", "backup", "tuesday");
+        await AssertRefusedAsync(ExitCode.Failed, "Pass --without files", "backup", "store://main/c");
+        var partial = await RunAsync(() => cluster.Client, "backup", "tuesday", "--without", "files", "--without", "reminders");
+        Assert.Matches(@"(?s)Not in this file:\s*- the other files of the store main\s*- reminders", partial.Error);
         await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
         await AssertRefusedAsync(ExitCode.Failed, "There is no folder", "backup", "nowhere/monday");
         await AssertRefusedAsync(ExitCode.Failed, "damaged or cut short", "restore", "monday.cut", "--replace");
@@ -71,6 +76,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(file)!, "*.tmp"));
 
         Directory.Delete(Path.Combine(store.Path, "tables", "sales"), recursive: true);
+        await AssertRefusedAsync(ExitCode.Failed, "tables/sales cannot be read", "backup", "tuesday", "--without", "files");
         var restoring = RunAsync(() => cluster.Client, "restore", "monday", "--replace", "--json");
         await cluster.OrderedAsync();
         await cluster.StartAsync(await cluster.StopAsync());
@@ -91,10 +97,12 @@ public sealed class BackupCommandTests : IAsyncLifetime
     {
         using var certificates = new TestCertificates();
         await using var cluster = new EmbeddedCluster();
+        using var store = new TemporaryFolder();
         await cluster.StartSiloAsync("one", settings: new(certificates.Issue("silo"))
         {
+            ["Cluster:Stores:main:Url"] = store.Path,
             ["Cluster:Access:billing"] = "developer",
-            ["Cluster:Access:ada"] = "operator",
+            ["Cluster:Access:ada"] = "operator, files",
         });
         var billing = await cluster.StartClientAsync(settings: certificates.Issue("billing"));
         var ada = await cluster.StartClientAsync(settings: certificates.Issue("ada"));
@@ -104,6 +112,9 @@ public sealed class BackupCommandTests : IAsyncLifetime
             Assert.Contains("This requires the role operator", (await RunAsync(() => billing, args)).Error);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.CreateInStoreAsync("store://main/b", false, Token));
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RestoreAsync("store://main/b", true, 0, null, Token));
+        await ada.Backups.CreateInStoreAsync("store://main/b", true, Token);
+        await ada.Files.GetAsync("store://main/b", store.File("got"), null, Token);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Files.GetAsync("store://main/b", store.File("got"), null, Token));
         Assert.Empty(await ada.Tables.ListAsync(Token));
         var plan = await ada.Backups.PlanRecoveryAsync(cancellationToken: Token);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RecoverAsync(plan, cancellationToken: Token));

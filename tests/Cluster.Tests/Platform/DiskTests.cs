@@ -125,11 +125,23 @@ public sealed class DiskTests : IDisposable
         Assert.Contains(WindowsNames.Rule, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void PrivateFile_IsForItsOwnerOnly()
+    [Theory]
+    [InlineData("created")]
+    [InlineData("closed")]
+    [InlineData("replaced")]
+    public void PrivateFile_IsForItsOwnerOnly(string how)
     {
-        var path = _folder.File("token");
-        Disk.CreatePrivate(path).Dispose();
+        var path = Path.Combine(Disk.CreatePrivateFolder(_folder.File("data")), "token");
+        if (how == "closed")
+            Disk.MakePrivate(_folder.Write("data/token"));
+        else
+            Disk.CreatePrivate(path).Dispose();
+
+        if (how == "replaced")
+        {
+            Disk.ReplaceContent(_folder.Write("draft", "new"), path);
+            Assert.Equal("new", File.ReadAllText(path));
+        }
 
         if (!OperatingSystem.IsWindows())
         {

@@ -78,7 +78,7 @@ internal sealed class FileStatements(
         try
         {
             long rows;
-            using (var file = File.Create(temporary))
+            using (var file = Disk.CreateDraft(temporary, path))
             {
                 rows = await WriteAsync(copy, attempt, file, stop).ConfigureAwait(false);
                 await file.FlushAsync(stop).ConfigureAwait(false);
@@ -86,7 +86,7 @@ internal sealed class FileStatements(
             }
 
             await attempt.WaitForPermitAsync(isIdempotent: false, stop).ConfigureAwait(false);
-            Disk.Replace(temporary, path);
+            Disk.ReplaceContent(temporary, path);
             Disk.FlushFolder(folder);
             return (rows, $"{path} on {silo.Name}");
         }

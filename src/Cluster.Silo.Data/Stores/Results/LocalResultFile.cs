@@ -18,7 +18,7 @@ internal sealed class LocalResultFile : ResultFile
         _final = path;
         _temporary = Path.Combine(
             Path.GetDirectoryName(path)!, TemporaryPrefix(path, jobId) + attempt.ToString(CultureInfo.InvariantCulture) + TemporarySuffix);
-        _stream = new FileStream(_temporary, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
+        _stream = Disk.CreateDraft(_temporary, path);
     }
 
     protected override Stream Content => _stream;
@@ -54,7 +54,7 @@ internal sealed class LocalResultFile : ResultFile
 
     protected override void Publish()
     {
-        Disk.Replace(_temporary, _final);
+        Disk.ReplaceContent(_temporary, _final);
         _committed = true;
         Disk.FlushFolder(Path.GetDirectoryName(_final)!);
     }

@@ -130,7 +130,7 @@ internal sealed partial class BackupSchedule(
     private async Task<BackupSummary> TakeAsync(string path, long period, CancellationToken stopping)
     {
         var turns = 1L;
-        var summary = await backups.CreateAsync(path, _options.Tables, InTurn, stopping);
+        var summary = await backups.CreateAsync(path, _options.Tables ? BackupParts.None : BackupParts.Tables, InTurn, stopping);
         foreach (var table in summary.Tables.Where(table => table.Warning is not null))
             LogWarning(logger, table.Name, table.Warning!);
 

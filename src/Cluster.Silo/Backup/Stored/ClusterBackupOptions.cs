@@ -21,6 +21,6 @@ public sealed class ClusterBackupOptions
     [Range(1, 1000, ErrorMessage = OutOfRange)]
     public int Keep { get; set; } = 7;
 
-    /// <summary>Gets or sets whether the backups include the managed tables.</summary>
-    public bool Tables { get; set; }
+    /// <summary>Gets or sets whether the backups include the managed tables. The default is true.</summary>
+    public bool Tables { get; set; } = true;
 }

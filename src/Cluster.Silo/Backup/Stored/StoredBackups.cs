@@ -22,11 +22,11 @@ internal sealed class StoredBackups(
 {
     /// <summary>Writes a backup, and reads it back. It gets its name last, so it never appears without its tables.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="withTables">Whether to include the managed tables. The summary names those that cannot be restored.</param>
+    /// <param name="without">What to leave out. The summary names the other tables that cannot be restored.</param>
     /// <param name="rereads">Given the size of all copies, chooses those of earlier backups to read again.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
     public async Task<BackupSummary> CreateAsync(
-        string path, bool withTables, Func<long, Predicate<TableCopy>> rereads, CancellationToken cancellationToken)
+        string path, BackupParts without, Func<long, Predicate<TableCopy>> rereads, CancellationToken cancellationToken)
     {
         var (store, key) = stores.Resolve(path);
         store.CheckKey(key);
@@ -41,7 +41,7 @@ internal sealed class StoredBackups(
 
         var cut = new TableCut(catalog, tables);
         await using var upload = new StoreUpload(store, key, cancellationToken);
-        var files = await source.WriteAsync(upload, withTables ? cut : null, cancellationToken);
+        var files = await source.WriteAsync(upload, without, cut, isInline: false, cancellationToken);
         var copies = new TableCopies(store, key) { Originals = cut, Reads = rereads(files.Sum(file => file.Length)) };
         foreach (var table in files.GroupBy(file => file.Location))
         {
@@ -105,7 +105,7 @@ internal sealed class StoredBackups(
     public async Task<TableCopies> DownloadAsync(string path, Stream to, CancellationToken cancellationToken)
     {
         var (store, file) = await FindAsync(path, cancellationToken);
-        await using var content = await store.OpenAsync(file, 0, file.Length, cancellationToken);
+        await using var content = await store.OpenAsync(file, 0, file.Length, readsBackups: true, cancellationToken);
         await content.CopyToAsync(to, cancellationToken);
         return new(store, file.Key);
     }
@@ -155,17 +155,18 @@ internal sealed class StoredBackups(
             .Where(file => file.Key.EndsWith(".backup", StringComparison.Ordinal) || IsBackup(store, file, cancellationToken)),
     ];
 
-    private static bool IsBackup(FileStore store, StoredFile file, CancellationToken cancellationToken)
+    public static bool IsBackup(FileStore store, StoredFile file, CancellationToken cancellationToken)
     {
-        using var content = store.OpenSeekable(file, cancellationToken);
+        using var content = store.OpenBackup(file, cancellationToken);
         return BackupFile.HasSignature(content);
     }
 
     private static async Task<(BackupSummary Summary, SavedTables Tables)> ReadFileAsync(
         FileStore store, StoredFile file, CancellationToken cancellationToken)
     {
-        await using var content = new BufferedStream(store.OpenSeekable(file, cancellationToken), 1 << 20);
-        return (await BackupFile.VerifyAsync(content, store.PathOf(file.Key), cancellationToken), SavedTables.Read(content));
+        await using var content = new BufferedStream(store.OpenBackup(file, cancellationToken), 1 << 20);
+        var summary = await BackupFile.VerifyAsync(content, store.PathOf(file.Key), cancellationToken);
+        return (summary, SavedTables.Read(content, () => store.OpenBackup(file, cancellationToken)));
     }
 
     private static async Task<BackupSummary> ReadAsync(
@@ -175,7 +176,7 @@ internal sealed class StoredBackups(
         var found = new List<BackupTable>();
         foreach (var entry in saved.Managed)
         {
-            var table = await copies.CheckAsync(entry.Name, saved.Files[entry.Location!], token);
+            var table = await (saved.Inline ?? copies).CheckAsync(entry.Name, saved.Files[entry.Location!], token);
             found.Add((damage?.GetValueOrDefault(entry.Location!), table.Problem) switch
             {
                 (null, _) => table,

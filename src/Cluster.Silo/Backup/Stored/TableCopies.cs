@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Cluster.Backup;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
+using Cluster.Storage;
 using static Cluster.Silo.Backup.BackupContent;
 
 namespace Cluster.Silo.Backup;
@@ -13,7 +14,7 @@ namespace Cluster.Silo.Backup;
 /// </summary>
 /// <param name="store">The store of the backups.</param>
 /// <param name="backup">The key of a backup in the folder.</param>
-internal sealed class TableCopies(FileStore store, string backup)
+internal sealed class TableCopies(FileStore store, string backup) : ITableCopies
 {
     public const string NotSaved = "It could not be read when the backup was taken.";
 
@@ -23,7 +24,7 @@ internal sealed class TableCopies(FileStore store, string backup)
     /// <summary>An empty file with this suffix marks a copy that is beyond repair, so that no check passes over it.</summary>
     private const string DamageMark = ".damaged";
 
-    private readonly string _folder = backup[..(backup.LastIndexOf('/') + 1)] + "table-files/";
+    private readonly string _folder = backup[..(backup.LastIndexOf('/') + 1)] + BackupMarks.CopiesFolder;
     private readonly ConcurrentDictionary<string, Finding> _findings = new();
     private ConcurrentDictionary<string, StoredFile>? _listed;
 
@@ -56,7 +57,6 @@ internal sealed class TableCopies(FileStore store, string backup)
             repaired > 0 ? $"The copies of {repaired} of its files were damaged, and were made again from the table." : null);
     }
 
-    /// <summary>Writes a table's files below a location. Returns why it cannot be restored, and then leaves no files; or null.</summary>
     public async Task<string?> RestoreAsync(IEnumerable<TableCopy> files, DeltaLog to, CancellationToken cancellationToken)
     {
         await ListAsync(cancellationToken);
@@ -84,7 +84,7 @@ internal sealed class TableCopies(FileStore store, string backup)
             cancellationToken);
     }
 
-    private static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> work, CancellationToken token) =>
+    public static Task ForEachAsync<T>(IEnumerable<T> items, Func<T, CancellationToken, ValueTask> work, CancellationToken token) =>
         Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = token }, work);
 
     private async Task ListAsync(CancellationToken cancellationToken) => _listed ??=
@@ -131,7 +131,7 @@ internal sealed class TableCopies(FileStore store, string backup)
         if (Find(file) is not { } copy)
             return $"{subject} is missing or cut short.";
 
-        await using var content = await store.OpenAsync(copy, 0, copy.Length, cancellationToken);
+        await using var content = await store.OpenAsync(copy, 0, copy.Length, readsBackups: true, cancellationToken);
         var computed = await BackupFile.CopyAsync(content, to, file.Length, cancellationToken);
         var stored = new byte[computed.Length];
         await content.ReadExactlyAsync(stored, cancellationToken);

@@ -12,12 +12,12 @@ internal sealed class TableRestore(CatalogStorage catalog, DeltaTables tables)
     /// name and gets an empty folder, so that its queries and streams fail and do not find an empty table.
     /// </summary>
     public async Task<string?> RestoreAllAsync(
-        SavedTables saved, TableCopies? copies, Guid restore, bool skipsDamaged, CancellationToken cancellationToken)
+        SavedTables saved, ITableCopies? copies, Guid restore, bool skipsDamaged, CancellationToken cancellationToken)
     {
         if (saved.Record is not { } record)
             return null;
 
-        if (copies is null)
+        if ((copies = saved.Inline ?? copies) is null)
             throw new ClusterException("This backup has tables, which lie beside it in table-files. Restore it from a path in a store.");
 
         var moved = new Dictionary<string, string>();
@@ -35,7 +35,7 @@ internal sealed class TableRestore(CatalogStorage catalog, DeltaTables tables)
 
     /// <summary>Adds one table of a backup to the running cluster.</summary>
     public async Task RestoreOneAsync(
-        SavedTables saved, TableCopies copies, string table, string newName, Guid restore, CancellationToken cancellationToken)
+        SavedTables saved, ITableCopies copies, string table, string newName, Guid restore, CancellationToken cancellationToken)
     {
         TableCatalog.CheckName(newName);
         if (saved.Record?.Find(table) is not { IsManaged: true } entry)
@@ -48,7 +48,7 @@ internal sealed class TableRestore(CatalogStorage catalog, DeltaTables tables)
             throw TableCatalog.Exists(existing);
 
         var to = WithSuffix(entry.Location!, restore);
-        if (await RestoreAsync(saved, entry, copies, to, cancellationToken) is { } problem)
+        if (await RestoreAsync(saved, entry, saved.Inline ?? copies, to, cancellationToken) is { } problem)
             throw new ClusterException($"The table {entry.Name} cannot be restored from this backup. {problem} Try an older one.");
 
         await catalog.ChangeAsync(
@@ -67,7 +67,8 @@ internal sealed class TableRestore(CatalogStorage catalog, DeltaTables tables)
     }
 
     /// <summary>Returns why the table cannot be restored, or null.</summary>
-    private async Task<string?> RestoreAsync(SavedTables saved, CatalogEntry entry, TableCopies copies, string to, CancellationToken token)
+    private async Task<string?> RestoreAsync(
+        SavedTables saved, CatalogEntry entry, ITableCopies copies, string to, CancellationToken token)
     {
         var problem = await copies.RestoreAsync(saved.Files[entry.Location!], tables.LogOf(to), token);
         if (problem is null)

@@ -50,13 +50,13 @@ public sealed class FencedFile
         var temporary = $"{Path}.{Guid.NewGuid():N}.tmp";
         try
         {
-            using (var file = new FileStream(temporary, FileMode.CreateNew, FileAccess.Write, FileShare.None))
+            using (var file = Disk.CreateDraft(temporary, Path))
             {
                 await file.WriteAsync(content, cancellationToken).ConfigureAwait(false);
                 Disk.Flush(file);
             }
 
-            Disk.Replace(temporary, Path);
+            Disk.ReplaceContent(temporary, Path);
         }
         catch
         {

@@ -58,6 +58,7 @@ internal sealed partial class ReplicaStorage(
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         StorageFormatFile.Check(folders.Root);
+        folders.MakePrivate();
         _map = new RegisterMapFile(Folder);
         var replicas = OpenLog();
         if (replicas.Start is not null)

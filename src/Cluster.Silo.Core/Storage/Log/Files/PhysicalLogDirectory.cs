@@ -13,7 +13,7 @@ internal sealed class PhysicalLogDirectory : ILogDirectory
     public PhysicalLogDirectory(string path)
     {
         Path = System.IO.Path.GetFullPath(path);
-        Directory.CreateDirectory(Path);
+        Disk.CreatePrivateFolder(Path);
         try
         {
             _lock = new FileStream(Full(LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);

@@ -1,0 +1,89 @@
+using Cluster.Sql;
+using Cluster.Tests.Sql;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Tests.Backup;
+
+/// <summary>A backup with default settings brings everything back.</summary>
+public sealed class WholeBackupTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private Dictionary<string, string?> Settings => new()
+    {
+        ["Cluster:Stores:main:Url"] = _folder.File("main"),
+        ["Cluster:Sql:Worker"] = QueryFiles.Worker,
+    };
+
+    private string Backup => _folder.File("monday.backup");
+
+    public void Dispose() => _folder.Dispose();
+
+    [LongFact]
+    public async Task LocalBackup_BringsBackTables_AndItsStreamWritesNoRowTwice()
+    {
+        var log = _folder.Write("app.log", "1\n");
+        await using var cluster = await RestartingCluster.StartAsync(1, Settings);
+        await RunAsync(
+            cluster, "CREATE TABLE kept AS SELECT md5(n::TEXT) AS id FROM range(50000) t(n)", "CREATE TABLE lines (n INT)",
+            $"CREATE STREAM copier INTO TABLE lines AS SELECT line::INT AS n FROM follow('{log}')");
+        await LinesThroughAsync(1);
+        await cluster.Client.Backups.CreateAsync(Backup, cancellationToken: Token);
+        await File.AppendAllTextAsync(log, "2\n", Token);
+        await LinesThroughAsync(2);
+        await RunAsync(cluster, "DROP TABLE kept");
+
+        // The file has the tables wherever it is moved.
+        await cluster.Client.Files.PutAsync(Backup, "store://main/moved", null, Token);
+        await cluster.Client.Backups.RestoreTableAsync("store://main/moved", "kept", "again", Token);
+        Assert.Equal([50_000], await cluster.Client.Sql.QueryAsync<long>($"SELECT count(DISTINCT id) FROM again", Token));
+        await cluster.RestoreAsync(Backup, replace: true);
+
+        await File.AppendAllTextAsync(log, "3\n", Token);
+        Assert.Equal([1, 2, 3], await LinesThroughAsync(3));
+        Assert.Equal([50_000], await cluster.Client.Sql.QueryAsync<long>($"SELECT count(DISTINCT id) FROM kept", Token));
+
+        Task<IReadOnlyList<int>> LinesThroughAsync(int last) => Eventually.GivesAsync(
+            () => cluster.Client.Sql.QueryAsync<int>($"FROM lines ORDER BY n", Token), lines => lines.Contains(last));
+    }
+
+    [LongTheory]
+    [InlineData("Sqlite")]
+    [InlineData("Redis")]
+    public async Task Restore_ReplacesTheReminders(string provider)
+    {
+        await using var redis = provider == "Redis" ? await RedisServer.TryStartAsync() : null;
+        Assert.SkipWhen(provider == "Redis" && redis is null, RedisServer.WhyNot);
+        await using var cluster = await RestartingCluster.StartAsync(1, new()
+        {
+            ["Orleans:Reminders:ProviderType"] = provider,
+            ["Orleans:Reminders:ServiceKey"] = redis is null ? "embedded" : "redis",
+            ["ConnectionStrings:redis"] = redis?.ConnectionString,
+        });
+        var grain = GrainId.Create("reminded", "sleeper");
+        var due = new DateTime(2100, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+        var eTag = await AddAsync("kept");
+        await cluster.Client.Backups.CreateAsync(Backup, cancellationToken: Token);
+        await Table().RemoveRow(grain, "kept", eTag!);
+        await AddAsync("later");
+        await Assert.ThrowsAsync<ClusterException>(() => cluster.Client.Backups.RestoreAsync(Backup, replace: false, 0, null, Token));
+
+        await cluster.RestoreAsync(Backup, replace: true);
+
+        var found = Assert.Single((await Table().ReadRows(grain)).Reminders);
+        Assert.Equal(("kept", due, TimeSpan.FromDays(2)), (found.ReminderName, found.StartAt, found.Period));
+
+        IReminderTable Table() => cluster.Silos["silo-1"].Services.GetRequiredService<IReminderTable>();
+
+        async Task<string?> AddAsync(string name) =>
+            await Table().UpsertRow(new() { GrainId = grain, ReminderName = name, StartAt = due, Period = TimeSpan.FromDays(2) });
+    }
+
+    private static async Task RunAsync(RestartingCluster cluster, params string[] statements)
+    {
+        foreach (var statement in statements)
+            await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
+    }
+}
