@@ -149,6 +149,9 @@ public sealed class DiskTests : IDisposable
             return;
         }
 
+        if (how != "created")
+            SkipTest.UnderWine("Wine adds the entries of the parent folder to a list that is changed, even to a protected one.");
+
         // Wine adds the system's account to every list.
         var accounts = new List<IdentityReference>();
         foreach (FileSystemAccessRule rule in new FileInfo(path).GetAccessControl().GetAccessRules(true, true, typeof(SecurityIdentifier)))
