@@ -112,7 +112,7 @@ internal abstract record BackupContent
                 {
                     entries[i] = new()
                     {
-                        GrainId = GrainId.Parse(reader.ReadString()),
+                        GrainId = GrainId.Parse(reader.ReadString(), null),
                         ReminderName = reader.ReadString(),
                         StartAt = new(reader.ReadInt64(), DateTimeKind.Utc),
                         Period = new(reader.ReadInt64()),

@@ -31,7 +31,9 @@ internal sealed class StoredReminders(IServiceProvider services)
         var table = Table!;
         await table.StartAsync(cancellationToken);
         await Parallel.ForEachAsync(
-            await ReadAsync(), cancellationToken, async (old, _) => await table.RemoveRow(old.GrainId, old.ReminderName, old.ETag!));
-        await Parallel.ForEachAsync(entries, cancellationToken, async (entry, _) => await table.UpsertRow(entry));
+            await ReadAsync(),
+            cancellationToken,
+            async (old, token) => await table.RemoveRow(old.GrainId, old.ReminderName, old.ETag!, token));
+        await Parallel.ForEachAsync(entries, cancellationToken, async (entry, token) => await table.UpsertRow(entry, token));
     }
 }

@@ -66,19 +66,19 @@ public sealed class WholeBackupTests : IDisposable
         var due = new DateTime(2100, 1, 1, 0, 0, 0, DateTimeKind.Utc);
         var eTag = await AddAsync("kept");
         await cluster.Client.Backups.CreateAsync(Backup, cancellationToken: Token);
-        await Table().RemoveRow(grain, "kept", eTag!);
+        await Table().RemoveRow(grain, "kept", eTag!, Token);
         await AddAsync("later");
         await Assert.ThrowsAsync<ClusterException>(() => cluster.Client.Backups.RestoreAsync(Backup, replace: false, 0, null, Token));
 
         await cluster.RestoreAsync(Backup, replace: true);
 
-        var found = Assert.Single((await Table().ReadRows(grain)).Reminders);
+        var found = Assert.Single((await Table().ReadRows(grain, Token)).Reminders);
         Assert.Equal(("kept", due, TimeSpan.FromDays(2)), (found.ReminderName, found.StartAt, found.Period));
 
         IReminderTable Table() => cluster.Silos["silo-1"].Services.GetRequiredService<IReminderTable>();
 
         async Task<string?> AddAsync(string name) =>
-            await Table().UpsertRow(new() { GrainId = grain, ReminderName = name, StartAt = due, Period = TimeSpan.FromDays(2) });
+            await Table().UpsertRow(new() { GrainId = grain, ReminderName = name, StartAt = due, Period = TimeSpan.FromDays(2) }, Token);
     }
 
     private static async Task RunAsync(RestartingCluster cluster, params string[] statements)
