@@ -39,7 +39,7 @@ internal sealed class SqliteDataSource : DbDataSource
 
         // SQLite must create the file, because closing another handle would release its locks. New side files get the file's mode.
         var connection = Open();
-        foreach (var suffix in (string[])["", "-wal", "-shm"])
+        foreach (var suffix in (string[])["", "-wal", "-shm", "-secret"])
             Disk.MakePrivate(File + suffix);
 
         return connection;
