@@ -214,13 +214,9 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     private void SetReadOnly(bool? isReadOnly)
     {
         if (ContinuesAfterStatement && isReadOnly is { } given)
-        {
             settings.Set("transaction_read_only", given ? "on" : "off", isLocal: true);
-        }
         else if (isReadOnly == true)
-        {
             throw new PgException(SqlState.NoTransaction, "SET TRANSACTION READ ONLY needs a transaction block. Send BEGIN first.");
-        }
     }
 
     private void Set(string[] words, bool isLocal)
