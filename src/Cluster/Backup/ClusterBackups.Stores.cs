@@ -13,9 +13,12 @@ public sealed partial class ClusterBackups
     /// As for <see cref="CreateAsync"/>. If only some tables cannot be read, the backup is written without them, and the message names
     /// them.
     /// </exception>
-    public Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken = default) =>
-        InStoreAsync(
+    public Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken = default)
+    {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
+        return InStoreAsync(
             path, grain => grain.CreateInStoreAsync(path, withTables ? _without : _without | BackupParts.Tables, cancellationToken));
+    }
 
     /// <summary>Has a silo verify the checksums of a backup in a store, including those of its tables' files.</summary>
     /// <exception cref="ClusterException">The file is not a backup, or a part of it is missing or corrupt.</exception>
@@ -51,6 +54,7 @@ public sealed partial class ClusterBackups
     /// <inheritdoc cref="RestoreAsync" path="/returns|/exception"/>
     public Task<Guid> RestoreIntactAsync(string path, bool replace, long tokensAbove = 0, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
         ArgumentOutOfRangeException.ThrowIfNegative(tokensAbove);
         return InStoreAsync(path, grain => grain.RestoreFromStoreAsync(path, replace, tokensAbove, skipsDamaged: true, cancellationToken));
     }
@@ -63,6 +67,7 @@ public sealed partial class ClusterBackups
     /// <exception cref="ClusterException">The backup lacks the table, its copies are damaged, or the name is in use.</exception>
     public Task RestoreTableAsync(string path, string table, string? newName = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
         ArgumentException.ThrowIfNullOrWhiteSpace(table);
         return InStoreAsync(path, grain => grain.RestoreTableAsync(path, table, newName ?? table, cancellationToken));
     }

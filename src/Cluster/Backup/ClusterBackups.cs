@@ -34,6 +34,7 @@ public sealed partial class ClusterBackups
     public async Task<BackupSummary> CreateAsync(
         string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
         CheckIsLocalFile(path);
         path = Path.GetFullPath(path);
         RefuseToReplace(path);
@@ -80,6 +81,7 @@ public sealed partial class ClusterBackups
     public async Task<Guid> RestoreAsync(
         string path, bool replace, long tokensAbove = 0, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
         ArgumentOutOfRangeException.ThrowIfNegative(tokensAbove);
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         if (StorePaths.IsStorePath(path))
@@ -125,6 +127,7 @@ public sealed partial class ClusterBackups
     /// <exception cref="ClusterException">The plan is out of date, or the cluster refused the recovery. Nothing was changed.</exception>
     public async Task<Guid> RecoverAsync(RecoveryPlan plan, long tokensAbove = 0, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterBackups));
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentOutOfRangeException.ThrowIfNegative(tokensAbove);
         var id = Guid.NewGuid();

@@ -68,6 +68,7 @@ public sealed class ClusterFiles
     public async Task<FileEntry> PutAsync(
         string localFile, string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterFiles));
         Validate(path);
         using var content = File.OpenRead(localFile);
         return await PutAsync(content, path, progress, cancellationToken).ConfigureAwait(false);
@@ -78,6 +79,7 @@ public sealed class ClusterFiles
     public async Task<FileEntry> PutAsync(
         Stream content, string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterFiles));
         ArgumentNullException.ThrowIfNull(content);
         Validate(path);
         CheckSize(path, content.CanSeek ? content.Length - content.Position : 0);
@@ -189,6 +191,7 @@ public sealed class ClusterFiles
     /// <exception cref="OutcomeUnknownException">The call got no response. The file may have been deleted.</exception>
     public async Task<bool> DeleteAsync(string path, CancellationToken cancellationToken = default)
     {
+        AmbientTransaction.ThrowIfInside(nameof(ClusterFiles));
         Validate(path);
         await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
         return await _calls.CommitAsync(path, isRepeatable: false, grain => grain.DeleteAsync(path, cancellationToken), cancellationToken)
