@@ -56,7 +56,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await Assert.AllAsync(
             links.Where(link => new Uri(link).IsLoopback)
                 .DistinctBy(link => Regex.Replace(link, "(?<=/(jobs|sagas)/)(?!new).+|=[^&]*", "*")),
-            async link => (await cluster.Http.GetAsync(link, Cancel)).EnsureSuccessStatusCode());
+            async link => await Expect(await tab.Page.APIRequest.GetAsync(link)).ToBeOKAsync());
 
         async Task CheckAsync(string name)
         {
