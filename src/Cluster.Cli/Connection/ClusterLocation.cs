@@ -45,7 +45,7 @@ internal sealed class ClusterLocation
         if (client)
         {
             return new ClusterLocation(
-                null,
+                FindAppHostOfEnvironment(),
                 null,
                 "The environment specifies a cluster (Orleans__ClusterId) but no AppHost. "
                 + "Specify the AppHost's .cluster folder with --data DIR.");
@@ -108,6 +108,17 @@ internal sealed class ClusterLocation
     private static CommandFailedException NotRunning(string folder) => new(
         ExitCode.NoCluster,
         $"No cluster is running in {folder}: it has no {ControlClient.FileName}. Start one there with 'cluster up --data {folder}'.");
+
+    /// <summary>Finds the AppHost after <c>cluster env</c>, unless the user has since pointed the variables at another cluster.</summary>
+    private static ControlInfo? FindAppHostOfEnvironment()
+    {
+        var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build();
+        if (environment["CLUSTER_DATA"] is not { Length: > 0 } folder || ControlClient.FindIn(folder) is not { } appHost)
+            return null;
+
+        var own = new ConfigurationBuilder().AddJsonFile(Path.Combine(appHost.DataFolder, ClientFile), optional: true).Build();
+        return own["Orleans:ClusterId"] == environment["Orleans:ClusterId"] ? appHost : null;
+    }
 
     private static bool EnvironmentNamesCluster() =>
         Environment.GetEnvironmentVariable("Orleans__ClusterId") is { Length: > 0 }

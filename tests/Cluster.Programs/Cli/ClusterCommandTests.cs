@@ -179,7 +179,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         await NothingIsLeftAsync();
     }
 
-    /// <summary>The variables from <c>env</c> let a client connect from another folder.</summary>
+    /// <summary>The variables from <c>env</c> let a client connect from another folder, and find the AppHost.</summary>
     private async Task EnvironmentMakesAClientElsewhereAsync()
     {
         var elsewhere = new ClusterCommand(Path.GetTempPath());
@@ -188,8 +188,11 @@ public sealed class ClusterCommandTests : IAsyncLifetime
 
         var status = await elsewhere.DocumentAsync("status");
 
-        Assert.Equal(JsonValueKind.Null, status.GetProperty("appHost").ValueKind);
+        Assert.Equal(JsonValueKind.Object, status.GetProperty("appHost").ValueKind);
         Assert.Equal("silo-1", status.GetProperty("silos")[0].GetProperty("name").GetString());
+
+        elsewhere.Variables["Orleans__ClusterId"] = "another";
+        Assert.Equal(3, (await elsewhere.RunAsync("down")).ExitCode);
     }
 
     /// <summary>The variables from <c>env</c> are enough for a separately started silo to join.</summary>
