@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Cluster.Shared;
 
-/// <summary>Stops a clock of SQL, which in PostgreSQL stands still for a whole transaction.</summary>
+/// <summary>Replaces SQL's clock functions by a constant, because PostgreSQL gives a whole transaction one time.</summary>
 internal static class FixedClock
 {
     /// <summary>Replaces each call of a function without arguments by a time.</summary>

@@ -21,7 +21,7 @@ internal static class Sessions
 
     public static Guid? Of(AuthenticateResult cookie) => Guid.TryParse(cookie.Properties?.GetString(Key), out var session) ? session : null;
 
-    /// <summary>Signs in the owner of a local cluster, who has opened the address that the AppHost or the CLI printed.</summary>
+    /// <summary>Signs in the owner of a local cluster from the address that the AppHost or the CLI printed.</summary>
     public static void MapSignInLink(this IEndpointRouteBuilder app) => app
         .MapGet(Urls.SignInLink, async (HttpContext context, AccessUsers users, [FromQuery(Name = "t")] string? token) =>
         {
