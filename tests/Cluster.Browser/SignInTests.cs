@@ -107,6 +107,20 @@ public sealed class SignInTests(LoneDashboard dashboard, Chromium chromium) : IC
     }
 
     [LongFact]
+    public async Task Dashboard_OnRedisWithoutTokens_RequiresTheAccountsSecret()
+    {
+        await using var own = new LoneDashboard();
+        own.Variables["Cluster__Secret"] = "";
+        own.Variables["Orleans__Clustering__ProviderType"] = "Redis";
+        own.Variables["ConnectionStrings__members"] = $"127.0.0.1:{FreePorts.Take(1)[0]},abortConnect=false";
+        await own.StartAsync(token: null);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await own.GetAsync("/api/health", "a-guess")).StatusCode);
+        var file = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cluster-secret");
+        Assert.Equal(HttpStatusCode.OK, (await own.GetAsync("/api/health", await File.ReadAllTextAsync(file, Cancel))).StatusCode);
+    }
+
+    [LongFact]
     public async Task SignOut_OnAPhone_SignsOutEveryTab()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url, width: 390);

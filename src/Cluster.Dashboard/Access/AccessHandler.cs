@@ -23,8 +23,8 @@ internal sealed class AccessHandler(
     /// <summary>ASP.NET Core replaces an <c>X-Forwarded-</c> header that it has applied with an <c>X-Original-</c> header.</summary>
     private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP"];
 
-    private string TokenSource =>
-        users.HasSecret ? "the cluster's secret (CLUSTER_TOKEN in 'cluster env')" : "the token of Cluster:Dashboard:Token";
+    private string TokenSource => users.SecretSource
+        ?? (users.HasSecret ? "the cluster's secret (CLUSTER_TOKEN in 'cluster env')" : "the token of Cluster:Dashboard:Token");
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
@@ -98,9 +98,9 @@ internal sealed class AccessHandler(
 
         return await signOuts.ContainsAsync(session) switch
         {
-            true => AuthenticateResult.NoResult(),
             false => Granted(user),
-            null => Granted(AccessUsers.Unconfirmed(user)),
+            null when Sessions.MayViewOutage(cookie, TimeProvider.GetUtcNow()) => Granted(AccessUsers.Unconfirmed(user)),
+            _ => AuthenticateResult.NoResult(),
         };
     }
 

@@ -32,13 +32,11 @@ internal static class AccessServiceCollectionExtensions
                 cookie.SlidingExpiration = false;
                 cookie.Events.OnSigningIn = signIn =>
                 {
-                    Sessions.Begin(signIn.Properties);
-
                     // A browser that comes from the provider's site or Aspire's would not send a strict cookie with the next page.
                     if (AccessUsers.IsOfProvider(signIn.Principal!) || signIn.Request.Path == Urls.SignInLink)
                         signIn.CookieOptions.SameSite = SameSiteMode.Lax;
 
-                    return Task.CompletedTask;
+                    return Sessions.BeginAsync(signIn.Properties, signIn.HttpContext.RequestServices.GetRequiredService<ISignOuts>());
                 };
             });
         if (configuration.GetSection(OidcOptions.Section).Get<OidcOptions>() is { } oidc)

@@ -35,7 +35,12 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
     public bool HasTokens => HasSecret || options.Value is not { Token: null, Users.Count: 0 };
 
     /// <summary>Whether the cluster has a secret. The dashboard must then not admit those whom the silos refuse.</summary>
-    public bool HasSecret => secret.IsExpected;
+    /// <remarks>The account's secret applies only if the dashboard has no access control of its own.</remarks>
+    public bool HasSecret => secret.IsOfAccount ? options.Value is { Token: null, Users.Count: 0, Oidc: null } : secret.IsExpected;
+
+    /// <summary>Says where the secret is, if the CLI cannot print it. Otherwise null.</summary>
+    public string? SecretSource =>
+        HasSecret && secret.IsOfAccount ? $"the secret in ~/{Path.GetFileName(ClusterSecret.AccountFile)}" : null;
 
     public bool HasProviderSignIn => options.Value.Oidc is { ClientId.Length: > 0 };
 
@@ -71,7 +76,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
 
     /// <summary>The cluster's owner, if the token is the cluster's secret. Otherwise null.</summary>
     public ClaimsPrincipal? FindOwner(string? token, string scheme) =>
-        secret.Find() is { } known && AccessScheme.Matches(token, known) ? OfOwner(known, scheme) : null;
+        HasSecret && secret.Find() is { } known && AccessScheme.Matches(token, known) ? OfOwner(known, scheme) : null;
 
     /// <summary>The user with this token, or null.</summary>
     public ClaimsPrincipal? Find(string? token, string scheme)
@@ -94,7 +99,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
         if (IsOfProvider(cookie))
             return settings.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null;
         if (cookie.FindFirstValue(SecretClaim) is { } ofSecret)
-            return secret.Find() is { } known && Digest(known) == ofSecret ? OfOwner(known, scheme) : null;
+            return HasSecret && secret.Find() is { } known && Digest(known) == ofSecret ? OfOwner(known, scheme) : null;
         if (cookie.FindFirstValue(TokenClaim) is not { } digest)
             return settings.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null;
 

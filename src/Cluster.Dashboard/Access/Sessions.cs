@@ -15,9 +15,26 @@ internal static class Sessions
 
     private const string Key = "cluster-session";
 
+    private const string OutageKey = "cluster-outage";
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
-    public static void Begin(AuthenticationProperties cookie) => cookie.Items[Key] = Guid.NewGuid().ToString();
+    private static readonly TimeSpan OutageLifetime = TimeSpan.FromHours(1);
+
+    public static async Task BeginAsync(AuthenticationProperties cookie, ISignOuts signOuts)
+    {
+        var session = Guid.NewGuid();
+        cookie.Items[Key] = session.ToString();
+        if (await signOuts.ContainsAsync(session) is null)
+            cookie.Items[OutageKey] = "";
+    }
+
+    /// <summary>
+    /// Whether a session counts although its sign-out cannot be ruled out. People must be able to see an outage, so one that began during
+    /// an outage counts for a while: nobody can sign out until the cluster is back.
+    /// </summary>
+    public static bool MayViewOutage(AuthenticateResult cookie, DateTimeOffset now) =>
+        cookie.Properties!.Items.ContainsKey(OutageKey) && now - cookie.Properties.IssuedUtc < OutageLifetime;
 
     public static Guid? Of(AuthenticateResult cookie) => Guid.TryParse(cookie.Properties?.GetString(Key), out var session) ? session : null;
 

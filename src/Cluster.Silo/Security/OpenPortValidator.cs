@@ -11,16 +11,14 @@ internal sealed class OpenPortValidator(IOptions<EndpointOptions> endpoints, ICo
 {
     private const string ModeKey = $"{TlsSettings.SectionName}:{nameof(TlsSettings.Mode)}";
 
+    /// <summary>An address beyond loopback at which the silo listens, or null. Links listen at the silo port's address.</summary>
+    public static IPAddress? FindOpenAddress(EndpointOptions own) => new[] { own.SiloListeningEndpoint, own.GatewayListeningEndpoint }
+        .Select(listener => listener?.Address ?? own.AdvertisedIPAddress)
+        .FirstOrDefault(address => address is not null && !IPAddress.IsLoopback(address));
+
     public void ValidateConfiguration()
     {
-        if (!string.IsNullOrEmpty(configuration[ModeKey]))
-            return;
-
-        // Links listen at the silo port's address.
-        var own = endpoints.Value;
-        IPEndPoint?[] listeners = [own.SiloListeningEndpoint, own.GatewayListeningEndpoint];
-        var addresses = listeners.Select(listener => listener?.Address ?? own.AdvertisedIPAddress);
-        if (addresses.FirstOrDefault(address => address is not null && !IPAddress.IsLoopback(address)) is { } open)
+        if (string.IsNullOrEmpty(configuration[ModeKey]) && FindOpenAddress(endpoints.Value) is { } open)
         {
             throw new ClusterException(
                 $"This silo would listen on {open} without TLS, so other machines could read and change its data. Set "

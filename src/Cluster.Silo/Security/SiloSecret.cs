@@ -1,5 +1,6 @@
 using Cluster.Security;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;
 
@@ -11,7 +12,10 @@ internal sealed class SiloSecret(ClusterSecret secret) : ILifecycleParticipant<I
     /// <summary>Call it before adding the middleware that reads Orleans' preamble.</summary>
     public static void AddTo(ISiloBuilder builder)
     {
-        SecretCheck.AddTo(builder.Services, builder.Configuration, isSilo: true);
+        SecretCheck.AddTo(
+            builder.Services,
+            builder.Configuration,
+            provider => OpenPortValidator.FindOpenAddress(provider.GetRequiredService<IOptions<EndpointOptions>>().Value) is null);
         builder.Services.AddLifecycleParticipant<SiloSecret>();
         builder.Services.AddOptions<SiloConnectionOptions>().PostConfigure<SecretCheck>((connections, check) =>
         {
@@ -21,7 +25,9 @@ internal sealed class SiloSecret(ClusterSecret secret) : ILifecycleParticipant<I
         });
     }
 
-    // The database's folder exists by this stage.
-    public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(SiloSecret), ServiceLifecycleStage.AfterRuntimeGrainServices, _ => Task.FromResult(secret.Find()));
+    // The database's folder exists by this stage. The account's secret may never be needed, and a client can also generate it.
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
+        nameof(SiloSecret),
+        ServiceLifecycleStage.AfterRuntimeGrainServices,
+        _ => Task.FromResult(secret.IsOfAccount ? null : secret.Find()));
 }

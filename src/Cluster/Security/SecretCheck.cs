@@ -21,8 +21,8 @@ namespace Cluster.Security;
 /// <remarks>It must come after TLS, and before the middleware that reads Orleans' preamble.</remarks>
 internal sealed partial class SecretCheck(ClusterSecret secret, TimeProvider time, ILogger<SecretCheck> logger)
 {
-    public const string Remedy =
-        $"Give all programs of a cluster the same {SecretFile.Key}; 'cluster env' prints it. An Orleans client must also call AddCluster.";
+    public const string Remedy = $"Run all programs of a cluster as one account, or give them the same {SecretFile.Key}, which can be "
+        + "Off. 'cluster env' prints that of an AppHost. An Orleans client must also call AddCluster.";
 
     private const int ChallengeBytes = 16;
 
@@ -44,14 +44,14 @@ internal sealed partial class SecretCheck(ClusterSecret secret, TimeProvider tim
         if (client.Services.Any(service => service.ServiceType == typeof(SecretCheck)))
             return;
 
-        AddTo(client.Services, client.Configuration, isSilo: false);
+        AddTo(client.Services, client.Configuration, isLocalSilo: null);
         client.Services.AddOptions<ClientConnectionOptions>()
             .PostConfigure<SecretCheck>((connections, check) => connections.ConfigureConnection(check.Open));
     }
 
-    public static void AddTo(IServiceCollection services, IConfiguration configuration, bool isSilo)
+    public static void AddTo(IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, bool>? isLocalSilo)
     {
-        ClusterSecret.AddTo(services, configuration, isSilo);
+        ClusterSecret.AddTo(services, configuration, isLocalSilo);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<SecretCheck>();
     }
@@ -97,12 +97,18 @@ internal sealed partial class SecretCheck(ClusterSecret secret, TimeProvider tim
         string? refusal = null;
         try
         {
-            if (secret.Find() is { } key && !await ProveAsync(connection, Encoding.UTF8.GetBytes(key), isOpener).ConfigureAwait(false))
+            var key = secret.FindFor(connection);
+            if (key is not null && !await ProveAsync(connection, Encoding.UTF8.GetBytes(key), isOpener).ConfigureAwait(false))
                 refusal = $"The {(isOpener ? "silo" : "program")} at {connection.RemoteEndPoint} has another secret, or none. {Remedy}";
         }
         catch (ClusterException e)
         {
             refusal = e.Message;
+        }
+        catch (Exception e) when (isOpener && e is ConnectionAbortedException or IOException)
+        {
+            Refusal = $"The silo at {connection.RemoteEndPoint} closed the connection. It may have no secret. {Remedy}";
+            throw;
         }
 
         if (isOpener)

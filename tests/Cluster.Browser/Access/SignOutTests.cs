@@ -25,6 +25,12 @@ public sealed class SignOutTests(RunningCluster cluster)
         Assert.Equal(HttpStatusCode.Unauthorized, (await WriteAsync()).StatusCode);
         await Assert.ThrowsAsync<HttpRequestException>(() => watch.Content.ReadAsStringAsync(Cancel).WaitAsync(Polling.Limit, Cancel));
 
+        // This replica cannot reach the cluster, so it cannot know of the sign-out.
+        await using var cutOff = new LoneDashboard { Variables = { ["Cluster__Dashboard__SessionKey"] = new('k', 32) } };
+        await cutOff.InitializeAsync();
+        Assert.Equal(HttpStatusCode.Unauthorized, (await browser.GetAsync($"{cutOff.Url}/api/health", Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await browser.PostAsync($"{cutOff.Url}/sign-out", null, Cancel)).StatusCode);
+
         Task<HttpResponseMessage> WriteAsync() => browser.PutAsJsonAsync(register, new { value = "written" }, Cancel);
     }
 

@@ -39,14 +39,14 @@ public sealed class LoneDashboard : IAsyncLifetime
             ["ASPNETCORE_ENVIRONMENT"] = "Anything",
             ["CLUSTER_DATA"] = _folder.FullName,
             ["CLUSTER_CONTROL_URL"] = "",
-            ["Cluster__Secret"] = "Off",
             ["Orleans__ClusterId"] = "lone",
             ["Orleans__ServiceId"] = "lone",
-            ["Orleans__Clustering__ProviderType"] = "Sqlite",
             ["Orleans__Clustering__ServiceKey"] = "members",
-            ["ConnectionStrings__members"] = $"Data Source={Path.Combine(_folder.FullName, "members.db")}",
             ["CLUSTER_ASPIRE_DASHBOARD"] = Aspire,
         };
+        variables.TryAdd("Cluster__Secret", "Off");
+        variables.TryAdd("Orleans__Clustering__ProviderType", "Sqlite");
+        variables.TryAdd("ConnectionStrings__members", $"Data Source={Path.Combine(_folder.FullName, "members.db")}");
         if (token is not null)
         {
             variables["Cluster__Dashboard__Token"] = token;

@@ -44,6 +44,24 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
     }
 
     [LongFact]
+    public async Task SiloOnLoopback_RefusesAClientWithoutTheAccountsSecret()
+    {
+        await StartSiloAsync();
+
+        var refused = await Assert.ThrowsAsync<ClusterException>(() => StartAsync(builder =>
+        {
+            builder.Configuration["Cluster:Secret"] = "Off";
+            builder.UseOrleansClient(client => client.UseLocalhostClustering(_ports[1]));
+            builder.Services.AddCluster(builder.Configuration);
+        }));
+
+        Assert.Contains("requires a secret, and this client has none", refused.Message, StringComparison.Ordinal);
+        var file = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cluster-secret");
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+    }
+
+    [LongFact]
     public async Task ApplicationsCalls_OutliveThoseOfCluster()
     {
         var (silo, client) = (await StartSiloAsync(), await StartClientAsync(isFirst: true));
