@@ -22,6 +22,8 @@ internal sealed class BackupCommand : CliCommand
         Add(_file);
         Add(_verify);
         Add(_without);
+
+        // Scripts for 0.5.0 pass it.
         Add(new Option<bool>("--tables") { Description = "Include the managed tables, as is the default.", Hidden = true });
     }
 
@@ -89,8 +91,8 @@ internal sealed class BackupCommand : CliCommand
 
     public static string Describe(BackupSummary backup) =>
         $"the state of {backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, with {Count(backup.Registers, "register")}, "
-        + $"{Count(backup.TransactionalGrains, "transactional grain")}, {Count(backup.Sagas, "saga")} "
-        + $"and {Count(backup.GrainStates, "grain state")}";
+        + $"{Count(backup.TransactionalGrains, "transactional grain")}, {Count(backup.Sagas, "saga")}, "
+        + $"{Count(backup.GrainStates, "grain state")} and {Count(backup.Tables.Count, "table")}";
 
     private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, BackupParts without, CancellationToken token)
     {

@@ -25,15 +25,22 @@ internal static class ProtectedPaths
 
     public static IReadOnlyList<string> Of(IServiceProvider services, IConfiguration configuration)
     {
-        var databases = services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value.Databases.Concat(Databases(configuration));
+        var (files, folders) =
+            (services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, services.GetRequiredService<SiloFolders>());
+        var databases = files.Databases.Concat(Databases(configuration));
+
+        // DuckDB opens local paths itself, so only a store's path can keep a query from the backups in a local cluster's store.
+        var ownStores = files.Databases.Select(Path.GetDirectoryName).Append(folders.DataFolder).Select(data => Path.Join(data, "files"));
         IEnumerable<string> paths =
         [
             "/proc",
             "/dev/std*",
+            $"{ClusterSecret.AccountFile}*",
             Path.Combine(Path.GetTempPath(), $"{QueryWorker.FolderPrefix}*"),
             services.GetRequiredService<IOptions<ClusterDataOptions>>().Value.WorkRoot(),
             FileCache.RootOf(services),
-            .. DataFolder(services.GetRequiredService<SiloFolders>()),
+            .. DataFolder(folders),
+            .. ownStores.Where(store => store == files.MainFolder),
             .. databases.SelectMany(file => new[] { file, $"{RealPath.Of(Path.GetFullPath(file))}-*" }),
             .. Certificates(configuration.GetSection(TlsSettings.SectionName)),
             .. SettingsFiles(configuration),

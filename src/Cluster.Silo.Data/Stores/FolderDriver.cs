@@ -29,7 +29,7 @@ internal sealed class FolderDriver : IStoreDriver
         _time = time;
 
         // The default store is inside the data folder, which is otherwise protected.
-        _rules = new PathRules(protectedPaths.Where(path => !IsBelow(_root, path)));
+        _rules = new PathRules(protectedPaths.Where(path => path != _root && !IsBelow(_root, path)));
     }
 
     public IAsyncEnumerable<StoredFile> ListAsync(string prefix, bool recursive, CancellationToken cancellationToken) =>
@@ -265,26 +265,48 @@ internal sealed class FolderDriver : IStoreDriver
         using var file = Disk.OpenShared(Staged(key, uploadId), FileMode.Open, FileAccess.Write);
         if (offset == 0 && (BackupMarks.Match(key, content) || File.Exists(Path.Join(_root, key))))
             Disk.MakePrivate(Staged(key, uploadId));
+        if (offset == 0 && content.StartsWith(BackupMarks.Signature))
+            CloseBackupsIn(new DirectoryInfo(Path.GetDirectoryName(PathOf(key))!));
 
         RandomAccess.Write(file, content, offset);
         File.SetLastWriteTimeUtc(file, TimeOf(uploadId));
         Disk.Flush(file);
     }
 
+    /// <summary>Releases up to 0.5.0 left backups readable, and a new backup shares their copies of tables.</summary>
+    private static void CloseBackupsIn(DirectoryInfo folder)
+    {
+        Disk.MakePrivate(Path.Join(folder.FullName, BackupMarks.CopiesFolder));
+
+        // A pipe has no length, and opening it would block.
+        foreach (var file in folder.Exists ? folder.GetFiles().Where(file => file is { Exists: true, Length: > 0, LinkTarget: null }) : [])
+        {
+            try
+            {
+                if (IsBackup(file.Name, file.FullName))
+                    Disk.MakePrivate(file.FullName);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // The file is gone, or another program or account keeps it to itself.
+            }
+        }
+    }
+
+    private static bool IsBackup(string key, string path)
+    {
+        using var file = Disk.OpenRead(path);
+        return BackupMarks.Match(key, file);
+    }
+
     /// <summary>A file keeps the permissions of the one that it replaces, but a backup stays private.</summary>
     private bool TryPublish(string key, string staged, bool overwrite)
     {
         var path = PathOf(key);
-        if (overwrite && File.Exists(path) && !IsBackup())
+        if (overwrite && File.Exists(path) && !IsBackup(key, staged))
             Disk.CopyAccess(path, staged);
 
         return AtomicFile.TryMove(staged, path, overwrite, _root);
-
-        bool IsBackup()
-        {
-            using var file = Disk.OpenRead(staged);
-            return BackupMarks.Match(key, file);
-        }
     }
 
     private bool Complete(string key, string uploadId, IReadOnlyList<string> tags)

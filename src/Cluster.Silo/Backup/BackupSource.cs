@@ -66,6 +66,7 @@ internal sealed class BackupSource(
                     if (hasReminders)
                         content.Add(new BackupContent.Reminders([.. later.UnionBy(earlier, one => (one.GrainId, one.ReminderName))]));
 
+                    writer.Tables = isInline ? SavedTables.Of(content).Describe() : [];
                     await WriteRecordsAsync(writer, cut, plan, rows, content, cancellationToken);
                     return (plan, takenAt, [.. content.OfType<BackupContent.TableCopy>()]);
                 }

@@ -31,6 +31,9 @@ internal sealed class BackupWriter : IDisposable
         _buffer.Write(BackupFile.Format);
     }
 
+    /// <summary>The tables whose files are inside the backup.</summary>
+    public BackupTable[] Tables { get; set; } = [];
+
     public ValueTask WriteAsync(BackupContent content)
     {
         Count(content);
@@ -84,6 +87,7 @@ internal sealed class BackupWriter : IDisposable
             Sagas = _sagas,
             GrainStates = _rows,
             AbsentSilos = absentSilos,
+            Tables = Tables,
             Omitted = [.. omitted, .. BackupFile.AlwaysOmitted],
         }));
         await FlushAsync();

@@ -40,6 +40,12 @@ internal static class BackupFile
         writer.Write(summary.GrainStates);
         writer.Write(string.Join('\n', summary.AbsentSilos));
         writer.Write(string.Join('\n', summary.Omitted));
+        foreach (var table in summary.Tables)
+        {
+            writer.Write(table.Name);
+            writer.Write(table.Bytes);
+        }
+
         writer.Write((int)bytes.Length);
         return bytes.ToArray();
     }
@@ -90,9 +96,16 @@ internal static class BackupFile
             Omitted = file.Position < file.Length - TailBytes
                 ? reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 : ["the files of all tables and stores", "reminders", .. AlwaysOmitted],
+            Tables = ReadTables().ToArray(),
             Bytes = file.Length,
             Checksum = Convert.ToHexStringLower(checksum),
         };
+
+        IEnumerable<BackupTable> ReadTables()
+        {
+            while (file.Position < file.Length - TailBytes)
+                yield return new(reader.ReadString(), reader.ReadInt64(), null, null);
+        }
     }
 
     /// <summary>Returns the offset of the summary.</summary>

@@ -55,7 +55,7 @@ public sealed class BackupSummary
     [Id(9)]
     public string Checksum { get; internal set; } = "";
 
-    /// <summary>Gets the managed tables and their condition. Empty unless the backup has tables and was read in a store.</summary>
+    /// <summary>Gets the managed tables and their condition. Those that a backup keeps beside it are listed only in their store.</summary>
     [Id(10)]
     public IReadOnlyList<BackupTable> Tables { get => field ?? []; internal set; }
 

@@ -1,6 +1,9 @@
+using System.Globalization;
 using Cluster.Sql;
+using Cluster.Streams;
 using Cluster.Tests.Sql;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Cluster.Tests.Backup;
 
@@ -49,6 +52,44 @@ public sealed class WholeBackupTests : IDisposable
             () => cluster.Client.Sql.QueryAsync<int>($"FROM lines ORDER BY n", Token), lines => lines.Contains(last));
     }
 
+    [LongestFact]
+    public async Task RestoredStream_IntoPostgres_WaitsUntilTheLaterRowsAreRemoved()
+    {
+        await using var postgres = await PostgresServer.TryStartAsync();
+        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
+        var shop = postgres.ConnectionString.Replace("=grains", "=postgres", StringComparison.Ordinal);
+        await using var database = NpgsqlDataSource.Create(shop);
+        await AskAsync("CREATE TABLE lines (n int)");
+        var log = _folder.Write("app.log", "1\n");
+        await using var cluster = await RestartingCluster.StartAsync(
+            1, new() { ["ConnectionStrings:shop"] = shop, ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory });
+        await cluster.Client.Streams.From(new TextFiles(log)).Select(line => new Line(int.Parse(line, CultureInfo.InvariantCulture)))
+            .To(new PostgresOutput<Line>("shop", "lines")).StartAsync("copy", Token);
+        await LinesThroughAsync('1');
+        await cluster.Client.Backups.CreateAsync(Backup, cancellationToken: Token);
+        await File.AppendAllTextAsync(log, "2\n", Token);
+        await LinesThroughAsync('2');
+
+        await cluster.RestoreAsync(Backup, replace: true);
+
+        await File.AppendAllTextAsync(log, "3\n", Token);
+        var stream = cluster.Client.Streams.Get("copy");
+        await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status => status.HeldAt is not null);
+        Assert.Equal("1 2", await LinesThroughAsync('2'));
+        await AskAsync("DELETE FROM lines WHERE n > 1");
+        await stream.SkipAsync(Token);
+        Assert.Equal("1 2 3", await LinesThroughAsync('3'));
+
+        Task<string> LinesThroughAsync(char last) => Eventually.GivesAsync(
+            () => AskAsync("SELECT string_agg(n::text, ' ' ORDER BY n) FROM lines"), lines => lines.EndsWith(last));
+
+        async Task<string> AskAsync(string statement)
+        {
+            await using var command = database.CreateCommand(statement);
+            return $"{await command.ExecuteScalarAsync(Token)}";
+        }
+    }
+
     [LongTheory]
     [InlineData("Sqlite")]
     [InlineData("Redis")]
@@ -86,4 +127,6 @@ public sealed class WholeBackupTests : IDisposable
         foreach (var statement in statements)
             await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
     }
+
+    public sealed record Line(int N);
 }

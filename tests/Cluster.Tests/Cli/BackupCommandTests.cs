@@ -64,6 +64,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await AssertRefusedAsync(ExitCode.Failed, "such as store://main/raw/sales.csv", "backup", "tuesday");
         await AssertRefusedAsync(ExitCode.Failed, "Pass --without files", "backup", "store://main/c");
         var partial = await RunAsync(() => cluster.Client, "backup", "tuesday", "--without", "files", "--without", "reminders");
+        Assert.Contains(" and 2 tables", partial.Output, StringComparison.Ordinal);
         Assert.Matches(@"(?s)Not in this file:\s*- the other files of the store main\s*- reminders", partial.Error);
         await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
         await AssertRefusedAsync(ExitCode.Failed, "There is no folder", "backup", "nowhere/monday");

@@ -36,6 +36,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
             ("open/data/cluster.db", Own),
             ("open/data/cluster.db-wal", Own),
             ("open/data/registers/x.csv", Own),
+            ("open/data/files/x.csv", Own),
             ("open/data/*/x.csv", Own),
         ];
         return Task.WhenAll(cases.Select(path => AssertUnreadableAsync(silos.Limited, silos.In(path.Name), path.Reason)));

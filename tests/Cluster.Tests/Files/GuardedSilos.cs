@@ -29,7 +29,7 @@ public sealed class GuardedSilos : IAsyncLifetime
         string[] closed =
         [
             "outside/x.csv", "opener/x.csv", "open/data/registers/x.csv", "free/.cluster/x.csv", "free/.cluster/stores.json",
-            "free/.cluster/x.xlsx", "free/spill/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
+            "free/.cluster/x.xlsx", "free/spill/x.csv", "free/tls/silo.pem", "free/tls/issuer.key", "open/data/files/x.csv",
         ];
         Array.ForEach(open, name => Write(name, "n\n1\n"));
 

@@ -61,7 +61,8 @@ public sealed class OwnerOnlyTests : IDisposable
         var client = cluster.Client;
         await RunAsync("CREATE TABLE pay AS SELECT 1 AS n");
         await client.Backups.CreateInStoreAsync("store://main/b", withTables: true, Token);
-        Share(_folder.File("store/b"));
+        await client.Backups.CreateInStoreAsync("store://main/earlier", withTables: true, Token);
+        Share(_folder.File("store"));
         await client.Backups.CreateInStoreAsync("store://main/b", withTables: true, Token);
         await client.Files.GetAsync("store://main/b", _folder.File("downloaded"), null, Token);
         Assert.All(await OtherAccount.FindReadableAsync(_folder.Path), file => Assert.Matches("^store/tables/", file));

@@ -4,6 +4,7 @@ using Cluster.Files;
 using Cluster.Sql;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Sql;
+using Cluster.Tests.Tables;
 
 namespace Cluster.Tests.Stores;
 
@@ -46,6 +47,17 @@ public sealed class ServerWorkTests
         Assert.Equal(sales, await ReadAsync("'store://main/copied.parquet'"));
         Assert.Equal(csv, await stores.Server.RcloneAsync("cat", $"server:{url!.Split("://")[1]}/out/sales.csv"));
         await Assert.ThrowsAsync<FileStoreException>(() => cluster.Files.PutAsync(Stream.Null, "store://main/raw", null, Token));
+
+        await RunAsync("INSERT INTO sales VALUES (-1, 'Oslo', '')");
+        await RunAsync("DELETE FROM sales WHERE City = 'Oslo'");
+        await RunAsync("VACUUM sales RETAIN 0 HOURS");
+        using var copy = new TemporaryFolder();
+        await stores.Server.RcloneAsync("copy", $"server:{url.Split("://")[1]}/tables/sales", copy.Path);
+        Assert.NotEmpty(await ErasureTests.FilesWithTheSecretAsync(copy.Path, "York"));
+        Assert.Empty(await ErasureTests.FilesWithTheSecretAsync(copy.Path, "Oslo"));
+        Assert.Empty(Directory.GetFileSystemEntries(copy.Path, "*Oslo*", SearchOption.AllDirectories));
+        Assert.Equal(sales, await ReadAsync("sales"));
+
         await RunAsync("DROP TABLE sales");
         await RunAsync("DROP TABLE copied");
         Assert.Empty(await cluster.Files.ListAsync("store://main/tables", recursive: true, Token));

@@ -17,11 +17,15 @@ internal sealed record SavedTables(CatalogRecord? Record, ILookup<string, TableC
     public static SavedTables Read(Stream backup, Func<Stream> reopen)
     {
         var content = ReadTables(backup).ToList();
-        var catalog = content.OfType<Catalog>().FirstOrDefault();
-        var files = content.OfType<TableCopy>().ToList();
-        return new(
-            catalog is null ? null : JsonSerializer.Deserialize<CatalogRecord>(catalog.Json),
-            files.ToLookup(file => file.Location),
-            content.OfType<InlineMark>().Any() ? new InlineCopies(files, BackupFile.FindSummary(backup), reopen) : null);
+        var isInline = content.OfType<InlineMark>().Any();
+        return Of(content, isInline ? new InlineCopies(content.OfType<TableCopy>(), BackupFile.FindSummary(backup), reopen) : null);
     }
+
+    public static SavedTables Of(List<BackupContent> content, ITableCopies? inline = null) => new(
+        content.OfType<Catalog>().FirstOrDefault() is { } catalog ? JsonSerializer.Deserialize<CatalogRecord>(catalog.Json) : null,
+        content.OfType<TableCopy>().ToLookup(file => file.Location),
+        inline);
+
+    public BackupTable[] Describe() =>
+        [.. Managed.Select(table => new BackupTable(table.Name, Files[table.Location!].Sum(file => file.Length), null, null))];
 }
