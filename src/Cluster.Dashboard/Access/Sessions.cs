@@ -31,7 +31,7 @@ internal static class Sessions
 
     /// <summary>
     /// Whether a session counts although its sign-out cannot be ruled out. People must be able to see an outage, so one that began during
-    /// an outage counts for a while: nobody can sign out until the cluster is back.
+    /// an outage counts for a while: its user cannot sign out until the cluster is back.
     /// </summary>
     public static bool MayViewOutage(AuthenticateResult cookie, DateTimeOffset now) =>
         cookie.Properties!.Items.ContainsKey(OutageKey) && now - cookie.Properties.IssuedUtc < OutageLifetime;

@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using Cluster.Backup;
+using Cluster.Silo.Backup;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
@@ -121,6 +123,23 @@ public sealed class StoredBackupTests : IDisposable
             await Eventually.GivesAsync(
                 () => cluster.Client.Silos.ListAsync(cancellationToken: Token), silos => silos.Any(silo => silo.Backup?.TakenAt > now));
         }
+    }
+
+    [Fact]
+    public async Task Copy_ThatAnotherBackupMakesAgainDuringACheck_IsWhole()
+    {
+        var store = Stores.StoreFixture.Open(new() { Url = _vault.Path });
+        var (first, second) = (CopyOf("first"), CopyOf("second"));
+        var content = SHA256.HashData([]);
+        await store.PutAsync($"table-files/{second.Name}", content, Token);
+        var copies = new TableCopies(store, "backup") { Reads = _ => true };
+        await copies.CheckAsync("first", [first], Token);
+
+        await store.PutAsync($"table-files/{second.Name}", content, Token);
+
+        Assert.Null((await copies.CheckAsync("second", [second], Token)).Problem);
+
+        static BackupContent.TableCopy CopyOf(string table) => new(table, "part.parquet", 0, Name: table, IsNeeded: true);
     }
 
     public void Dispose()

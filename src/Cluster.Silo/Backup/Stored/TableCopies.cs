@@ -97,13 +97,13 @@ internal sealed class TableCopies(FileStore store, string backup) : ITableCopies
     {
         var (mark, existed) = (file.Name + DamageMark, _listed!.ContainsKey(file.Name));
         var isSuspect = Find(file) is null || _listed.ContainsKey(mark);
-        var problem = isSuspect || Reads(file) ? await ReadAsync(file, Stream.Null, cancellationToken) : null;
+        var problem = isSuspect || Reads(file) ? await VerifyAsync(file, cancellationToken) : null;
         if (Originals is null)
             return new(problem, WasRepaired: false);
 
         var isCopied = problem is not null && await TryCopyAsync(file, cancellationToken);
         if (isCopied)
-            problem = await ReadAsync(file, Stream.Null, cancellationToken);
+            problem = await VerifyAsync(file, cancellationToken);
         if (problem is null && _listed.ContainsKey(mark))
             await store.DeleteAsync(_folder + mark, cancellationToken);
         if (problem is not null && Find(file) is not null)
@@ -122,6 +122,20 @@ internal sealed class TableCopies(FileStore store, string backup) : ITableCopies
         await upload.WriteAsync(await BackupFile.CopyAsync(content, upload, file.Length, cancellationToken), cancellationToken);
         _listed![file.Name] = await upload.CommitAsync();
         return true;
+    }
+
+    /// <summary>Reads a copy again if it was replaced meanwhile, because backups that run together both make a missing copy.</summary>
+    private async Task<string?> VerifyAsync(TableCopy file, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(file, Stream.Null, cancellationToken);
+        }
+        catch (StoreException e) when (e.IsChanged)
+        {
+            _listed![file.Name] = await store.FindAsync(_folder + file.Name, cancellationToken) ?? _listed[file.Name];
+            return await ReadAsync(file, Stream.Null, cancellationToken);
+        }
     }
 
     /// <summary>Returns what is wrong with a copy, or null.</summary>
