@@ -101,16 +101,9 @@ internal sealed partial class LocalApplication : ControlledApplication
     public async Task StopAsync(IResource resource, CancellationToken cancellationToken)
     {
         var shown = _resources.Single(known => known.Resource == resource);
-        shown.IsWanted = false;
-        if (!shown.IsDown && !shown.IsWaiting)
-        {
-            await _commands.ExecuteCommandAsync(resource, KnownResourceCommands.StopCommand, cancellationToken);
-            await _notifications.WaitForResourceAsync(resource.Name, KnownResourceStates.TerminalStates, cancellationToken);
-        }
-        else if (shown.CancelRestart())
-        {
+        await StopAllAsync([resource], Timeout.InfiniteTimeSpan, cancellationToken);
+        if (shown.CancelRestart())
             Board.Publish(shown.Status);
-        }
     }
 
     /// <summary>

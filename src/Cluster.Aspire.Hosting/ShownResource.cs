@@ -15,9 +15,11 @@ internal sealed record ShownAnnotation(string Type, string Group, string Source)
 /// <summary>Converts Aspire's snapshots of a resource to a <see cref="ResourceStatus"/>, and decides when to restart it.</summary>
 internal sealed class ShownResource
 {
+    /// <summary>Aspire's state for a process that it no longer tracks. No further state follows.</summary>
+    private const string Lost = "Unknown";
+
     private readonly LogStore _logs;
     private bool _wasHealthy;
-    private bool _isLaunched;
     private bool _hasEverBeenHealthy;
     private int _deaths;
     private string? _failedStart;
@@ -50,9 +52,6 @@ internal sealed class ShownResource
     /// <summary>True while it has no process and Aspire is not about to start one.</summary>
     public bool IsDown { get; private set; } = true;
 
-    /// <summary>True while it waits for another resource. It then has no process to stop.</summary>
-    public bool IsWaiting => Shown.Type == "project" && (IsDown || !_isLaunched);
-
     /// <summary>The number of restarts after a crash.</summary>
     public int Restarts { get; set; }
 
@@ -64,7 +63,7 @@ internal sealed class ShownResource
         var state = snapshot.State?.Text;
         var wasDown = IsDown;
         var wasStopping = Status.State == ResourceState.Stopping;
-        IsDown = state is null || state == KnownResourceStates.NotStarted || KnownResourceStates.TerminalStates.Contains(state);
+        IsDown = state is null or Lost || state == KnownResourceStates.NotStarted || KnownResourceStates.TerminalStates.Contains(state);
         var hasJustEnded = IsDown && !wasDown && HasRun(state, snapshot);
         var shouldKeepRunning = IsWanted && !wasStopping && !IsProgram;
         if (hasJustEnded && shouldKeepRunning && snapshot.ExitCode is not 0)
@@ -79,7 +78,6 @@ internal sealed class ShownResource
         _wasHealthy &= !IsDown;
         var (mapped, reason) = MapState(state, snapshot);
         var processId = snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?;
-        _isLaunched = processId is not null;
         var hasProcess = state == KnownResourceStates.Running || mapped == ResourceState.Stopping;
         Status = Status with
         {
@@ -164,7 +162,7 @@ internal sealed class ShownResource
             "FailedToStart" => (ResourceState.FailedToStart, LastError() ?? "it could not be started"),
             "Exited" or "Finished" when IsProgram && IsWanted && snapshot.ExitCode is not (0 or null) =>
                 (ResourceState.FailedToStart, DescribeEnd(snapshot)),
-            "Exited" or "Finished" => (ResourceState.Exited, null),
+            "Exited" or "Finished" or Lost => (ResourceState.Exited, null),
             _ => (ResourceState.Waiting, null),
         };
     }

@@ -25,6 +25,19 @@ public sealed class ShownResourceTests : IDisposable
     }
 
     [Fact]
+    public void Resource_WhoseProcessAspireHasLost_IsDown()
+    {
+        var (crashed, stopped) = (Create("redis"), Create("redis"));
+        crashed.Observe(Snapshot(KnownResourceStates.Running, hasStarted: true));
+        stopped.Observe(Snapshot(KnownResourceStates.Running, hasStarted: true));
+        stopped.IsWanted = false;
+
+        Assert.NotNull(crashed.Observe(Snapshot("Unknown", hasStarted: true)));
+        Assert.Null(stopped.Observe(Snapshot("Unknown", hasStarted: true)));
+        Assert.Equal((true, ResourceState.Exited), (stopped.IsDown, stopped.Status.State));
+    }
+
+    [Fact]
     public void Container_ThatIsYetToBeMade_HasNotDied()
     {
         var server = Create("redis");
