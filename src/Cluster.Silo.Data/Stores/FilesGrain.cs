@@ -64,11 +64,15 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
             return piece.AsImmutable();
         });
 
-    public Task<FileEntry> PutAsync(string path, byte[] content, CancellationToken cancellationToken) =>
+    public Task<FileEntry> PutAsync(string path, byte[] content, bool isNew, CancellationToken cancellationToken) =>
         ChangeAsync(path, async (store, key) =>
         {
             await targets.CheckWriteAsync(store, key, cancellationToken);
-            await store.PutAsync(key, content, cancellationToken);
+            if (!isNew)
+                await store.PutAsync(key, content, cancellationToken);
+            else if (!await store.TryCreateAsync(key, content, cancellationToken))
+                throw ETags.Changed($"file {path}");
+
             return EntryOf(store, await store.FindWrittenAsync(key, cancellationToken));
         });
 

@@ -27,7 +27,8 @@ public sealed class ClusterFiles
 
     /// <summary>
     /// Returns a handle that writes or deletes a file only in the state that you saw, and otherwise throws
-    /// <see cref="StateChangedException"/>. The check comes just before the change, so it misses a write in that instant.
+    /// <see cref="StateChangedException"/>. Stores can check this atomically only for a new file below 8 MiB. Other checks come just
+    /// before the change, and miss a write in that instant.
     /// </summary>
     /// <param name="eTag">The <see cref="FileEntry.ETag"/> that you saw, <c>none</c> if there was none, or null for any state.</param>
     public ClusterFiles IfMatch(string? eTag) => new(_calls, eTag);
@@ -87,8 +88,9 @@ public sealed class ClusterFiles
         if (piece.Length < IFilesGrain.PieceBytes)
         {
             await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
+            var isNew = _ifMatch == ETags.Absent;
             var file = await _calls.CommitAsync(
-                path, isRepeatable: false, grain => grain.PutAsync(path, piece, cancellationToken), cancellationToken)
+                path, isRepeatable: false, grain => grain.PutAsync(path, piece, isNew, cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
             progress?.Report(piece.Length);
             return file;

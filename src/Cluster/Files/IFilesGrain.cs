@@ -29,9 +29,9 @@ internal interface IFilesGrain : IGrainWithGuidKey
     [Alias("Read"), ResponseTimeout("00:02:00")]
     Task<Orleans.Concurrency.Immutable<byte[]>> ReadAsync(FileEntry file, long offset, CancellationToken cancellationToken);
 
-    /// <summary>Writes a file that is smaller than a piece.</summary>
+    /// <summary>Writes a file that is smaller than a piece. With <paramref name="isNew"/>, the store refuses to replace one.</summary>
     [Alias("Put"), ResponseTimeout("00:02:00")]
-    Task<FileEntry> PutAsync(string path, [Immutable] byte[] content, CancellationToken cancellationToken);
+    Task<FileEntry> PutAsync(string path, [Immutable] byte[] content, bool isNew, CancellationToken cancellationToken);
 
     /// <summary>Begins an upload, and returns its ID.</summary>
     [Alias("Begin"), ResponseTimeout("00:02:00")]

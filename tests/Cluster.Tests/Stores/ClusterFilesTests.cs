@@ -60,6 +60,18 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task Puts_ThatAllSawNoFile_LetOneWin()
+    {
+        const string path = "store://main/raced";
+        var puts = Enumerable.Range(1, 8)
+            .Select(length => _files.IfMatch("none").PutAsync(new MemoryStream(new byte[length]), path, null, Cancel)).ToList();
+        await Assert.ThrowsAsync<StateChangedException>(() => Task.WhenAll(puts));
+
+        var winner = Assert.Single(puts, put => put.Exception?.InnerException is not StateChangedException);
+        Assert.Equal(await winner, await _files.FindAsync(path, Cancel));
+    }
+
+    [Fact]
     public async Task Open_AfterSeeks_ReadsAcrossPieces()
     {
         var content = RandomNumberGenerator.GetBytes(Piece + 10);
