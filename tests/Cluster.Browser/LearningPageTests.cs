@@ -28,7 +28,9 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await training.GetByLabel("Curves for the class").SelectOptionAsync("Adelie");
         await Expect(training.GetByRole(AriaRole.Img, new() { Name = "precision by recall for Adelie" })).ToBeVisibleAsync();
         await training.GetByLabel("Publish as").FillAsync("penguins");
-        await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
+
+        // The slow double click gives the page time to show the first version, so the second click would name a current state.
+        await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).DblClickAsync(new() { Delay = 400 });
         await Expect(training).ToContainTextAsync("Published version 1 of penguins");
 
         var models = tab.Region("Models");
@@ -51,6 +53,8 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         using var answer = await cluster.Http.PostAsJsonAsync(
             "api/models/penguins/predict", new[] { new { island = "Torgersen", bill_length_mm = 39.1 } }, Cancel);
         Assert.Equal("Adelie", (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel))[0].GetProperty("label").GetString());
+        var all = await cluster.Http.GetFromJsonAsync<JsonElement[]>("api/models", Cancel);
+        Assert.Equal(1, all!.Single(model => model.GetProperty("name").ValueEquals("penguins")).GetProperty("versions").GetArrayLength());
     }
 
     [LongFact]
