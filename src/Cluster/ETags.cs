@@ -17,7 +17,8 @@ internal static class ETags
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8);
     }
 
-    public static bool Differs(string? ifMatch, string? current) => ifMatch is not null && ifMatch != (current ?? Absent);
+    /// <summary>As in HTTP, <paramref name="ifMatch"/> may list several tags, and one must match.</summary>
+    public static bool Differs(string? ifMatch, string? current) => ifMatch is not null && !ifMatch.Split(',').Contains(current ?? Absent);
 
     public static StateChangedException Changed(string subject) =>
         new($"The {subject} has changed since you saw it, so nothing was done. Check its present state, and decide again.");

@@ -122,7 +122,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         var one = await cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel);
         var without = await cluster.Http.PostAsJsonAsync($"{url}/break", new { reason = " " }, Cancel);
         var outdated = await PostIfMatchAsync($"{url}/break", "another");
-        var unread = await PostIfMatchAsync("api/sagas/cancel", "another");
+        var unread = await PostIfMatchAsync("api/jobs/any/cancel", "another");
         var broken = await PostIfMatchAsync($"{url}/break", one.GetProperty("eTag").GetString());
         var breaks = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks/breaks", Cancel);
 

@@ -74,8 +74,6 @@ internal sealed class SagaInterveneCommand : CliCommand
         var filter = _filter?.Of(context) is { } given && given != new SagaFilter() ? given : null;
         if (filter is null == context.Arguments.GetValue(_id) is null)
             throw new CommandFailedException(ExitCode.Usage, "Give either a saga ID or a filter, such as --kind or --attention.");
-        if (filter is not null && context.IfMatch is not null)
-            throw new CommandFailedException(ExitCode.Usage, "--if-match names the state of one saga. Give its ID instead of a filter.");
         if (filter is not null)
             return await RunAsync(context, filter, cancellationToken);
 
@@ -90,7 +88,7 @@ internal sealed class SagaInterveneCommand : CliCommand
     private async Task<int> RunAsync(CommandContext context, SagaFilter filter, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var (sagas, reason) = (connection.Client.Sagas, context.Arguments.GetRequiredValue(_reason));
+        var (sagas, reason) = (connection.Client.Sagas.IfMatch(context.IfMatch), context.Arguments.GetRequiredValue(_reason));
         var result = await (Name switch
         {
             "retry" => sagas.RetryAsync(filter, reason, null, cancellationToken),

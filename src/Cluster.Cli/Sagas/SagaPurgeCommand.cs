@@ -32,13 +32,11 @@ internal sealed class SagaPurgeCommand : CliCommand
         var (id, filter) = (context.Arguments.GetValue(_id), _filter.Of(context));
         if (id is null == (filter == new SagaFilter()))
             throw new CommandFailedException(ExitCode.Usage, "Give either a saga ID or a filter, such as --kind or --until.");
-        if (id is null && context.IfMatch is not null)
-            throw new CommandFailedException(ExitCode.Usage, "--if-match names the state of one saga. Give its ID instead of a filter.");
 
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var sagas = connection.Client.Sagas;
+        var sagas = connection.Client.Sagas.IfMatch(context.IfMatch);
         if (id is not null)
-            await sagas.Get(id).IfMatch(context.IfMatch).PurgeAsync(cancellationToken);
+            await sagas.Get(id).PurgeAsync(cancellationToken);
 
         var purged = id is null ? await sagas.PurgeAsync(filter, cancellationToken) : 1;
         if (context.Json)

@@ -5,11 +5,11 @@ using Microsoft.AspNetCore.Mvc;
 namespace Cluster.Dashboard.Api;
 
 /// <summary>The header <c>If-Match</c>, as a route's parameter. It names the state that the caller saw.</summary>
-/// <param name="ETag">The tag without its quotes, or null if the request has none.</param>
+/// <param name="ETag">The tags without their quotes, separated by commas, or null if the request has none.</param>
 internal sealed record IfMatch(string? ETag) : IEndpointParameterMetadataProvider
 {
-    public static ValueTask<IfMatch?> BindAsync(HttpContext context) =>
-        new(new IfMatch(context.Request.Headers.IfMatch is { Count: > 0 } tag ? tag.ToString().Trim('"') : null));
+    public static ValueTask<IfMatch?> BindAsync(HttpContext context) => new(new IfMatch(
+        context.Request.Headers.IfMatch is { Count: > 0 } tags ? string.Concat(tags.ToString().Split('"', ' ')) : null));
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(
         new ProducesResponseTypeMetadata(StatusCodes.Status412PreconditionFailed, typeof(ProblemDetails), ["application/problem+json"]));

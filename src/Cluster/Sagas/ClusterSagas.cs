@@ -26,12 +26,16 @@ public sealed partial class ClusterSagas
 
     private readonly IGrainFactory _grains;
     private readonly ClusterRegisters _registers;
+    private readonly string? _seen;
 
     /// <summary>Running sagas slow down the starts, so this queue limits them too.</summary>
     private readonly Admission _starts;
 
     internal ClusterSagas(IGrainFactory grains, ClusterRegisters registers) =>
         (_grains, _registers, _starts) = (grains, registers, registers.CreateAdmission(firstLimit: 32));
+
+    private ClusterSagas(ClusterSagas all, string? seen) =>
+        (_grains, _registers, _starts, _seen) = (all._grains, all._registers, all._starts, seen);
 
     internal Serializer Serializer => _registers.Serializer;
 
@@ -78,7 +82,7 @@ public sealed partial class ClusterSagas
 
     /// <summary>Gets a handle to a saga by its ID. Does not contact the cluster.</summary>
     /// <exception cref="ArgumentException">The string is not a valid saga ID.</exception>
-    public SagaHandle Get(string sagaId) => new(this, _grains, SagaNames.CheckedId(sagaId), isNew: false);
+    public SagaHandle Get(string sagaId) => new(this, _grains, SagaNames.CheckedId(sagaId), isNew: false) { Seen = _seen };
 
     /// <summary>Lists sagas without their state data. Unfinished sagas come first, and each group is ordered newest first.</summary>
     /// <param name="limit">The maximum number of results, from 1 to 10,000.</param>

@@ -27,7 +27,7 @@ public sealed class SagaHandle
 
     private ISagaGrain Grain => _grains.GetGrain<ISagaGrain>(Id);
 
-    private string? Seen { get; init; }
+    internal string? Seen { get; init; }
 
     /// <summary>
     /// Returns a handle that signals, repairs, ends or purges the saga only in the state that you saw, and otherwise throws

@@ -211,6 +211,11 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootBothWidthsAsync("sagas-bulk");
         await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Terminate" }), "Terminate sagas", "given up");
         await Expect(tab.Page.GetByText("2 changed, 0 refused")).ToBeVisibleAsync();
+        using var unseen = new HttpRequestMessage(HttpMethod.Post, "api/sagas/terminate");
+        unseen.Content = JsonContent.Create(new { reason = "not listed", search = id });
+        unseen.Headers.IfMatch.ParseAdd("\"one\", \"another\"");
+        using var refused = await cluster.Http.SendAsync(unseen, Cancel);
+        Assert.StartsWith($$"""{"changed":[],"refused":{"{{id}}-y":""", await refused.Content.ReadAsStringAsync(Cancel));
         using var rest = await cluster.Http.PostAsJsonAsync("api/sagas/terminate", new { reason = "the rest", search = id }, Cancel);
         Assert.StartsWith($$"""{"changed":["{{id}}-y"]""", await rest.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
 

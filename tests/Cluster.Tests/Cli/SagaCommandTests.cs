@@ -160,6 +160,29 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     }
 
     [LongFact]
+    public async Task Filter_WithTheTagsOfAList_LeavesTheSagasThatWereNotListed()
+    {
+        foreach (var id in (string[])["seen-1", "seen-2"])
+        {
+            await RunAsync("saga", "start", "waiting", id);
+            await Eventually.GivesAsync(
+                () => cluster.Client.Sagas.Get(id).GetStatusAsync(Token),
+                saga => saga.Steps.Count(step => step is { Kind: SagaStepKind.Signal, State: SagaStepState.Running }) == 2);
+        }
+
+        var listed = (await RunAsync("saga", "list", "--search", "seen-", "--json")).Document.EnumerateArray();
+        var tags = string.Join(',', listed.Select(saga => saga.GetProperty("eTag").GetString()));
+        await RunAsync("saga", "start", "waiting", "seen-3");
+
+        var terminate = await RunAsync("saga", "terminate", "--search", "seen-", "--reason", "given up", "--if-match", tags);
+
+        Assert.Equal((ExitCode.Failed, "seen-1 seen-2 "), (terminate.ExitCode, terminate.Output.ReplaceLineEndings(" ")));
+        Assert.Contains("The saga seen-3 has changed", terminate.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Usage, (await RunAsync("saga", "purge", "--search", "seen-", "--if-match", tags)).ExitCode);
+        Assert.Equal(ExitCode.Ok, (await RunAsync("saga", "terminate", "seen-3", "--reason", "seen now")).ExitCode);
+    }
+
+    [LongFact]
     public async Task WhatIsWrong_IsSaid()
     {
         var unknown = await RunAsync("saga", "show", "cli-missing");

@@ -48,8 +48,8 @@ internal static class SagaEndpoints
     private static void MapBulk(
         this RouteGroupBuilder sagas, string action,
         Func<ClusterSagas, Func<SagaFilter, string, string?, CancellationToken, Task<SagaBulkResult>>> select) => sagas
-        .MapPost($"/{action.ToLowerInvariant()}", (MendSagas request, HttpContext context, ClusterConnection cluster) =>
-            select(cluster.Client.Sagas)(
+        .MapPost($"/{action.ToLowerInvariant()}", (MendSagas request, IfMatch ifMatch, HttpContext context, ClusterConnection cluster) =>
+            select(cluster.Client.Sagas.IfMatch(ifMatch.ETag))(
                 request.Filter, request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), context.RequestAborted))
         .WithName($"{action}Sagas").WithSummary($"{action} all unfinished sagas that match a filter")
         .ProducesProblem(StatusCodes.Status400BadRequest);

@@ -48,9 +48,9 @@ internal sealed partial class SagaGrain
         logger.Intervened(Id, nameof(SagaAction.Terminate), null, order.By, order.Reason);
     }
 
-    private static string ETagOf(SagaRecord record) => ETags.Of(
+    private string ETagOf(SagaRecord record) => ETags.Of(
     [
-        record.Incarnation, record.State, record.Interventions is [.., var last] ? last.At.UtcTicks : 0, record.Interventions.Count,
+        Id, record.Incarnation, record.State, record.Interventions is [.., var last] ? last.At.UtcTicks : 0, record.Interventions.Count,
         .. record.Steps.Select(step => step.State),
     ]);
 

@@ -24,6 +24,10 @@ public sealed partial class ClusterSagas
     private const int MaxBulk = 10_000;
     private const int BulkParallelism = 32;
 
+    /// <summary>Returns a handle that retries, cancels or terminates only the sagas that you saw, in the states that you saw.</summary>
+    /// <param name="eTags">Their <see cref="SagaStatus.ETag"/> values, separated by commas, or null for any saga.</param>
+    public ClusterSagas IfMatch(string? eTags) => new(this, eTags);
+
     /// <summary>Cancels each unfinished saga that matches a filter. See <see cref="SagaHandle.CancelAsync"/>.</summary>
     /// <param name="filter">At least one condition. It may match at most 10,000 unfinished sagas.</param>
     /// <param name="reason">The reason, for each saga's audit trail.</param>
@@ -80,7 +84,7 @@ public sealed partial class ClusterSagas
             }
             catch (Exception e) when (e is ClusterException and not AccessDeniedException or TimeoutException or OrleansException)
             {
-                (e is SagaInterventionException or SagaNotFoundException ? refused : unknown)[id] = e.Message;
+                (e is SagaInterventionException or SagaNotFoundException or StateChangedException ? refused : unknown)[id] = e.Message;
             }
         }).ConfigureAwait(false);
         return new() { Changed = [.. ids.Except(refused.Keys).Except(unknown.Keys)], Refused = refused, Unknown = unknown };

@@ -18,6 +18,9 @@ public sealed partial class ClusterSagas
     {
         AmbientTransaction.ThrowIfInside(nameof(ClusterSagas));
         CheckSelects(filter);
+        if (_seen is not null)
+            throw new ArgumentException("A purge checks the tag of only one saga. Give its ID instead of a filter.");
+
         var (inspector, purged) = (_grains.GetGrain<IRegisterInspector>(0), 0);
         for (var shard = 0; shard < RegisterShards.Durable; shard++)
         {
