@@ -16,9 +16,10 @@ public sealed class ShutdownTests : IDisposable
 
         // Aspire probes for a container engine at startup. The test needs none, and must not use the machine's.
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
+        var ports = TestKit.FreePorts.ForAppHost().Select(one => $"--{one.Key}={one.Value}".Replace("__", ":", StringComparison.Ordinal));
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
         {
-            Args = [$"--Cluster:DataFolder={_folder}"],
+            Args = [$"--Cluster:DataFolder={_folder}", .. ports],
             AssemblyName = "AppHost",
             DisableDashboard = true,
         });
