@@ -103,6 +103,25 @@ public sealed class InDoubtTests : IParticipantWatch
         Assert.Equal(!isRefused, _participant.IsActive(Id));
     }
 
+    [Theory]
+    [InlineData(null, 2, true)]
+    [InlineData(8, 7, false)]
+    [InlineData(8, 9, true)]
+    public void Promise_ThatARegisterDecides_SparesATransactionThatIsNotRetried_UntilItsLockTimesOut(
+        int? lockSeconds, int seconds, bool isAborted)
+    {
+        var origin = new TransactionOrigin(Id, "route", "client", null) { LockTimeout = lockSeconds * TimeSpan.FromSeconds(1) };
+        _participant.Receive(this, new OperationRequest(Id, null, 1, "x", Access.Write, [1]) { Origin = origin }, TimeSpan.Zero);
+        var session = Assert.Single(_participant.TakeEffects().OfType<ReplyEffect>()).Reply.Session!.Value;
+        _participant.Receive(this, new PrepareRequest(Id, session, 1, DecisionRule.ByRegister, [new("a", session)]), TimeSpan.Zero);
+        var sync = Assert.Single(_participant.TakeEffects().OfType<SyncEffect>());
+        _participant.Synced(sync.Attempt, sync.Record.Stamp, TimeSpan.Zero);
+
+        _participant.Tick(TimeSpan.FromSeconds(seconds));
+
+        Assert.Equal(isAborted, _participant.TakeEffects().OfType<AbortDecisionEffect>().Any());
+    }
+
     private SessionId Prepare()
     {
         var (other, sync) = PrepareWithoutAnswer();

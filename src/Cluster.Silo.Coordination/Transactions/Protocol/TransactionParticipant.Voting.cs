@@ -92,7 +92,10 @@ internal sealed partial class TransactionParticipant
         else
         {
             _record = _record.Prepare(prepared);
-            AddPromise(promise = new Promise(prepared, _now));
+
+            // Resolving by register aborts a slow transaction, and one with a lock timeout is not retried.
+            var spared = session.LockedAt + session.Origin?.LockTimeout - _settings.InDoubtTimeout;
+            AddPromise(promise = new Promise(prepared, request.Rule == DecisionRule.ByRegister && spared > _now ? spared.Value : _now));
             _watch?.Record(request.Transaction, TransactionEventKind.Prepared);
         }
 
