@@ -216,6 +216,21 @@ internal sealed class QueryBinder
         && (_streamViews[table] = _streamViews.GetValueOrDefault(table)
             ?? await _streams.ReadAsync(table, cancellationToken).ConfigureAwait(false)) is not null;
 
+    private static string WithFixedTime(CatalogEntry view, DateTimeOffset now)
+    {
+        // DuckDB names a column without an alias after its expression, which changes here. The columns of a star may have moved.
+        var names = view.ViewColumns?.Select(column => column.Key).ToList() ?? [];
+        return names.TrueForAll(name => Fix(name) == name) ? Fix(view.ViewSql!)
+            : SqlToken.Read(view.ViewSql!).Any(token => token.Is("*")) ? view.ViewSql!
+            : $"FROM ({Fix(view.ViewSql!)}\n) AS fixed({string.Join(", ", names.Select(SqlText.Identifier))})";
+
+        string Fix(string sql)
+        {
+            sql = FixedClock.Replace(sql, "current_timestamp", now, isKeyword: true);
+            return FixedClock.Replace(FixedClock.Replace(sql, "now", now), "transaction_timestamp", now);
+        }
+    }
+
     private async Task<string> ViewAsync(CatalogEntry view, Scope scope, CancellationToken cancellationToken)
     {
         if (scope.Views.Count(name => name == view.Name) > 1)
@@ -227,7 +242,7 @@ internal sealed class QueryBinder
                 $"A query may nest views {MaxViewDepth} deep and use them {MaxViewUses} times. Store some of them as tables.");
         }
 
-        var sql = _moment is null ? view.ViewSql! : FixedClock.Replace(view.ViewSql!, "now", _moment.Now);
+        var sql = _moment is null ? view.ViewSql! : WithFixedTime(view, _moment.Now);
         var question = new SqlQuestion(sql, new byte[sizeof(int)], view.ViewFolder ?? "", 0);
         var names = await _workers.AskAsync(question, request => request with { OnlyNames = true }, cancellationToken)
             .ConfigureAwait(false);
