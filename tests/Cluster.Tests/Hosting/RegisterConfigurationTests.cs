@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Primitives;
 
 namespace Cluster.Tests.Hosting;
 
@@ -71,10 +72,16 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
 
         await using var services = new ServiceCollection().Configure<Shop>(configuration).BuildServiceProvider();
         var shop = services.GetRequiredService<IOptionsMonitor<Shop>>();
+        var isTried = false;
+        using var reloads = ChangeToken.OnChange(
+            ((IConfiguration)configuration).GetReloadToken, () => isTried |= configuration["Stock"] is not null);
         await WriteAsync("Stock", "1O");
         await WriteAsync("Name", "Ada's");
-        await Eventually.TrueAsync(() => configuration["Name"] == "Ada's" && configuration["Stock"] is null, "only the good value stays");
-        Assert.Equal(0, shop.CurrentValue.Stock);
+
+        // Without a host, each change publishes the bad value for a moment.
+        await Eventually.TrueAsync(() => isTried && Record.Exception(AssertGood) is null, "only the good value stays");
+
+        void AssertGood() => Assert.Equal(("Ada's", 0), (shop.CurrentValue.Name, shop.CurrentValue.Stock));
     }
 
     [LongFact]
