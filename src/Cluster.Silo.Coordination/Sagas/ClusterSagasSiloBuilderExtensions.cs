@@ -2,9 +2,11 @@ using System.Reflection;
 using Cluster;
 using Cluster.Sagas;
 using Cluster.Silo;
+using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Sagas.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Serialization;
 
 namespace Orleans.Hosting;
@@ -27,7 +29,8 @@ public static class ClusterSagasSiloBuilderExtensions
         services.AddMetrics();
         services.AddSingleton<SagaTelemetry>();
         services.AddSingleton<SagaCatalog>();
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<OutboxHandlers>(provider, services));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<OutboxHandlers>(provider, services, LastingName(provider)));
+        services.AddSingleton<Subscriptions>().AddHostedService(provider => provider.GetRequiredService<Subscriptions>());
         builder.AddGrainService<SagaHost>();
         services.AddSingleton<SiloCalls<ISagaHost>>();
         services.AddSingleton<SagaSilos>();
@@ -69,6 +72,13 @@ public static class ClusterSagasSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         OutboxRoute.Add<TMessage, THandler>(builder.Services);
         return builder;
+    }
+
+    /// <summary>A name that Orleans has generated never returns, so such a silo could not remove its handlers by a restart.</summary>
+    private static string LastingName(IServiceProvider services)
+    {
+        var name = services.GetRequiredService<ILocalSiloDetails>().Name;
+        return RegisterMaster.GeneratedSiloName().IsMatch(name) ? services.GetRequiredService<IHostEnvironment>().ApplicationName : name;
     }
 
     private static void AddSagasOf(this ISiloBuilder builder, string path)

@@ -22,6 +22,7 @@ internal static class StoredNames
         "Cluster.Data.StoredDocument", "Cluster.Data.StoredPiece", "Cluster.Learning.StoredPiece", "Cluster.Streams.StoredContent",
         "Cluster.Silo.Scaling.ScalingState", "Cluster.Silo.Schedules.ScheduleRecord", "Cluster.Sagas.SagaRecord", "Cluster.Sagas.SagaPage",
         "Cluster.Sagas.ChildReport", "Cluster.Sagas.CommittedStart", "Cluster.Transactions.OutgoingMessage", "Cluster.Locks.FencedValue`1",
+        "Cluster.Silo.Sagas.Subscription",
     ];
 
     public static IEnumerable<Type> GrainClasses => Types.Where(type =>

@@ -27,6 +27,10 @@ public sealed class SagaCluster : IAsyncLifetime
         .AddSaga<BasketSaga>().AddSaga<WaitingSaga>().AddSaga<ParentSaga>().AddSaga<SeatSaga>().AddSaga<LateSeatSaga>().AddSaga<GuestSaga>()
         .AddSaga<PlainSaga>().AddOutboxHandler<Letter, LetterBox>();
 
+    public static bool IsSettled(IHost silo) =>
+        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
+            && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
+
     public async ValueTask InitializeAsync()
     {
         Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, silo => ConfigureUnevenly(silo, name), MaxWait)));
@@ -47,10 +51,6 @@ public sealed class SagaCluster : IAsyncLifetime
         silo.AddSaga<NewcomerSaga>().AddSaga<NewbornSaga>()
             .AddOutboxHandler<IRare, TelegramDesk>().AddOutboxHandler<IShipment, RemoteDesk>();
     }
-
-    private static bool IsSettled(IHost silo) =>
-        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
-            && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
 }
 
 /// <summary>A shared cluster for tests that stop no silo. They run sequentially, each with its own saga IDs.</summary>

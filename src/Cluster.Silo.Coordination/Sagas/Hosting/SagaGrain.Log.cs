@@ -46,4 +46,7 @@ internal static partial class SagaGrainLog
 
     [LoggerMessage(14, LogLevel.Warning, "An outbox handler failed on a message from another silo, which will retry it.")]
     public static partial void HandlerFailed(this ILogger logger, Exception exception);
+
+    [LoggerMessage(15, LogLevel.Warning, "The list of this silo's outbox handlers cannot be stored; trying again.")]
+    public static partial void NotSubscribed(this ILogger logger, Exception exception);
 }

@@ -13,9 +13,9 @@ internal interface ISagaHost : IGrainService
     [Alias("Kinds"), ResponseTimeout("00:00:03")]
     Task<IReadOnlyList<SagaKind>> ListKindsAsync();
 
-    /// <summary>Returns the names of the handlers that accept a message, or null if the silo cannot read it.</summary>
+    /// <summary>Returns the handlers that accept a message, or null if the silo cannot read it.</summary>
     [Alias("Handlers"), ResponseTimeout("00:00:03")]
-    Task<string[]?> FindHandlersAsync(byte[] content);
+    Task<HandlerOffer?> FindHandlersAsync(byte[] content);
 
     /// <summary>Runs one handler. The caller applies the time limit.</summary>
     [Alias("Handle"), ResponseTimeout("1.00:00:00")]
@@ -35,8 +35,8 @@ internal sealed class SagaHost(
 
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync() => Task.FromResult(catalog.Kinds);
 
-    public Task<string[]?> FindHandlersAsync(byte[] content) =>
-        RunAsync(() => Task.FromResult(handlers.TryRead(content, out var type, out _) ? handlers.NamesFor(type) : null));
+    public Task<HandlerOffer?> FindHandlersAsync(byte[] content) =>
+        RunAsync(() => Task.FromResult(handlers.TryRead(content, out var type, out _) ? handlers.OfferFor(type) : null));
 
     public Task HandleAsync(string handler, byte[] content, string key) => RunAsync(async () =>
     {

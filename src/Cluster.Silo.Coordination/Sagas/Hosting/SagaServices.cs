@@ -10,6 +10,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 internal sealed class SagaServices(
     SagaCatalog catalog,
     OutboxHandlers handlers,
+    Subscriptions subscriptions,
     SagaSilos silos,
     ClusterRegisters registers,
     RegisterSpace space,
@@ -24,6 +25,8 @@ internal sealed class SagaServices(
     public SagaCatalog Catalog => catalog;
 
     public OutboxHandlers Handlers => handlers;
+
+    public Subscriptions Subscriptions => subscriptions;
 
     public SagaSilos Silos => silos;
 

@@ -31,7 +31,7 @@ internal sealed class SagaSilos(SiloCalls<ISagaHost> silos, ILocalSiloDetails lo
     }
 
     /// <summary>Asks for the handlers of a message. Its type is null if this silo cannot read it.</summary>
-    public Task<(List<(SiloAddress Silo, string[] Answer)> Answers, string? Silent)> FindHandlersAsync(
+    public Task<(List<(SiloAddress Silo, HandlerOffer Answer)> Answers, string? Silent)> FindHandlersAsync(
         Type? type, byte[] content, CancellationToken cancellationToken) =>
         AskAsync(type, host => host.FindHandlersAsync(content), cancellationToken);
 

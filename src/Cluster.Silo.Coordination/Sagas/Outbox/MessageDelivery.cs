@@ -35,7 +35,8 @@ internal sealed class MessageDelivery(byte[] content, string key, SagaServices s
     {
         var handlers = services.Handlers;
         handlers.TryRead(content, out var type, out var unreadable);
-        var (found, silent) = await FindAsync(type, cancellationToken);
+        var (offers, silent) = await FindAsync(type, cancellationToken);
+        var found = offers.SelectMany(one => one.Offer.Handlers, (one, name) => (Name: name, one.Silo)).DistinctBy(one => one.Name);
         var subject = type is null ? "a message of an unknown type" : $"messages of type {type}";
         List<(string Text, Exception Cause)> failures = [];
         foreach (var (handler, silo) in found.Where(handler => !_done.Contains(handler.Name)))
@@ -59,6 +60,13 @@ internal sealed class MessageDelivery(byte[] content, string key, SagaServices s
             throw new ClusterException(string.Join(' ', failures.Select(failure => failure.Text)), failures[0].Cause);
         if (silent is not null)
             throw new ClusterException($"A silo that may have a handler for {subject} does not answer: {silent}.");
+        if (await services.Subscriptions.FindAbsentAsync(offers.ConvertAll(one => one.Offer), cancellationToken) is [var absent, ..])
+        {
+            throw new ClusterException(
+                $"Waiting for the handler {absent.Handler} on {string.Join(" or ", absent.Silos)}, which is down or cannot read "
+                + $"{subject}. To remove the handler, start a silo of that name without it.");
+        }
+
         if (_done.Count == 0)
         {
             throw new ClusterException(type is null
@@ -67,19 +75,18 @@ internal sealed class MessageDelivery(byte[] content, string key, SagaServices s
         }
     }
 
-    /// <summary>Returns each handler with one silo that has it, or with null if this silo does.</summary>
-    private async Task<(IEnumerable<(string Name, SiloAddress? Silo)> Found, string? Silent)> FindAsync(
+    /// <summary>Returns the handlers of each silo that can read the message. This silo comes first, and has no address.</summary>
+    private async Task<(List<(SiloAddress? Silo, HandlerOffer Offer)> Offers, string? Silent)> FindAsync(
         Type? type, CancellationToken cancellationToken)
     {
         try
         {
-            var own = (type is null ? [] : services.Handlers.NamesFor(type)).Select(name => (Name: name, Silo: (SiloAddress?)null));
+            List<(SiloAddress?, HandlerOffer)> own = type is null ? [] : [(null, services.Handlers.OfferFor(type))];
             if (type == typeof(CommittedStart))
                 return (own, null);
 
             var (answers, silent) = await services.Silos.FindHandlersAsync(type, content, cancellationToken);
-            var others = answers.Shuffle().SelectMany(silo => silo.Answer.Select(name => (Name: name, Silo: (SiloAddress?)silo.Silo)));
-            return (own.Concat(others).DistinctBy(handler => handler.Name), silent);
+            return ([.. own, .. answers.Shuffle()], silent);
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {

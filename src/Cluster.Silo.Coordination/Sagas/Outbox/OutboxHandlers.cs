@@ -15,12 +15,31 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>Finds and runs this silo's handlers for the messages of sagas and transactions.</summary>
 internal sealed class OutboxHandlers(
     IServiceCollection registered, IEnumerable<OutboxRoute> routes, IServiceProvider services, Serializer serializer,
-    IOptions<ClusterSagasOptions> options, TimeProvider time, ILogger<OutboxHandlers> logger)
+    IOptions<ClusterSagasOptions> options, TimeProvider time, ILogger<OutboxHandlers> logger, string silo)
 {
     private readonly ILookup<Type, OutboxRoute> _added =
         routes.DistinctBy(route => (route.Message, route.Handler)).ToLookup(route => route.Message);
 
     private readonly ConcurrentDictionary<Type, OrderedDictionary<string, OutboxRoute>> _found = new();
+
+    /// <summary>The name under which this silo subscribes.</summary>
+    public string Silo => silo;
+
+    /// <summary>Lists the user's handlers with the types that they are registered for, without creating them.</summary>
+    public IEnumerable<(string Message, string Handler)> ListRegistrations()
+    {
+        foreach (var route in _added.SelectMany(same => same).Where(route => route.Message != typeof(CommittedStart)))
+            yield return (route.Message.ToString(), route.Handler.ToString());
+
+        foreach (var service in registered.Where(service => service is { IsKeyedService: false, ServiceType.IsGenericType: true }))
+        {
+            if (service.ServiceType.GetGenericTypeDefinition() != typeof(IOutboxHandler<>))
+                continue;
+            var message = service.ServiceType.GenericTypeArguments is [var only] ? only : typeof(object);
+            var handler = service.ImplementationType ?? service.ImplementationInstance?.GetType();
+            yield return (message.ToString(), handler?.ToString() ?? $"from {service.ImplementationFactory?.Method.DeclaringType}");
+        }
+    }
 
     /// <summary>Finds a message's type, or the reason why this silo cannot read the message.</summary>
     public bool TryRead(byte[] content, [NotNullWhen(true)] out Type? type, [NotNullWhen(false)] out string? problem)
@@ -37,8 +56,9 @@ internal sealed class OutboxHandlers(
         }
     }
 
-    /// <summary>The names of the handlers that accept a type of message. A handler has the same name on every silo.</summary>
-    public string[] NamesFor(Type message) => [.. _found.GetOrAdd(message, Find).Keys];
+    /// <summary>Names the handlers that accept a type of message. A handler has the same name on every silo.</summary>
+    public HandlerOffer OfferFor(Type message) =>
+        new(Silo, [.. _found.GetOrAdd(message, Find).Keys], [.. HandledAs(message).Select(type => type.ToString())]);
 
     public Task RunAsync(string handler, byte[] content, string key, CancellationToken cancellationToken) => LimitAsync(
         async token =>

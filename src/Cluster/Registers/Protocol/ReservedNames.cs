@@ -15,6 +15,9 @@ internal static class ReservedNames
     /// <summary>The list of schedules, and with a name after it each schedule. Users may have registers under any new prefix.</summary>
     public const string Schedules = SagaIndex + "schedules/";
 
+    /// <summary>The list of outbox handlers and their silos.</summary>
+    public const string Subscriptions = SagaIndex + "subscriptions";
+
     /// <summary>What <see cref="Sagas"/> and <see cref="SagaIndex"/> begin with.</summary>
     public const string AllOfSagas = "cluster/saga";
 

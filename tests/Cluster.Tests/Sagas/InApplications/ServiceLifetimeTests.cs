@@ -47,10 +47,11 @@ public sealed class ServiceLifetimeTests
         var services = new ServiceCollection().AddLogging().AddSerializer().AddSingleton(TimeProvider.System)
             .AddScoped(typeof(IOutboxHandler<>), typeof(Audit<>));
         using var root = services.BuildServiceProvider(validateScopes: true);
-        var handlers = ActivatorUtilities.CreateInstance<OutboxHandlers>(root, services);
+        var handlers = ActivatorUtilities.CreateInstance<OutboxHandlers>(root, services, "silo-1");
 
-        Assert.Equal([typeof(Audit<FragileParcel>).ToString()], handlers.NamesFor(typeof(FragileParcel)));
-        Assert.Empty(handlers.NamesFor(typeof(CommittedStart)));
+        Assert.Equal([typeof(Audit<FragileParcel>).ToString()], handlers.OfferFor(typeof(FragileParcel)).Handlers);
+        Assert.Empty(handlers.OfferFor(typeof(CommittedStart)).Handlers);
+        Assert.Contains(Assert.Single(handlers.ListRegistrations()).Message, handlers.OfferFor(typeof(FragileParcel)).Types);
     }
 
     private sealed class Audit<TMessage> : IOutboxHandler<TMessage>
