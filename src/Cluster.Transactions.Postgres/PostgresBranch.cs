@@ -13,7 +13,9 @@ internal sealed class PostgresBranch(
 
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+    private readonly int _processId = connection.ProcessID;
     private State _state;
+    private volatile bool _isInterrupted;
     private volatile Exception? _conflict;
 
     private enum State
@@ -25,12 +27,14 @@ internal sealed class PostgresBranch(
         Over,
     }
 
-    public NpgsqlConnection Connection => _state == State.Active ? connection : throw Closed();
+    public NpgsqlConnection Connection => IsUsable ? connection : throw Closed();
 
-    public NpgsqlTransaction Transaction => _state == State.Active ? transaction : throw Closed();
+    public NpgsqlTransaction Transaction => IsUsable ? transaction : throw Closed();
 
     /// <summary>A failure that requires another attempt, even if the transaction's code has caught it or has never seen it.</summary>
     public Exception? Conflict => _conflict;
+
+    private bool IsUsable => _state == State.Active && !_isInterrupted;
 
     /// <summary>Opens a connection, unless <paramref name="open"/> does so, and begins a transaction on it.</summary>
     public static async Task<PostgresBranch> BeginAsync(
@@ -118,6 +122,23 @@ internal sealed class PostgresBranch(
         }
     }
 
+    /// <summary>
+    /// Ends the session from another connection, which frees its locks and fails its commands. Closing the connection would not do: Npgsql
+    /// is not thread-safe, so a close beside a command can hang, and leave the transaction open forever.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the wait for the other connection.</param>
+    public async Task InterruptAsync(CancellationToken cancellationToken)
+    {
+        _isInterrupted = true;
+        var other = connect();
+        await using var closing = other.ConfigureAwait(false);
+        await PreparedTransactions.OpenAsync(other, cancellationToken).ConfigureAwait(false);
+
+        // The session of a closed connection may serve another caller by now.
+        if (connection.State == ConnectionState.Open)
+            await ExecuteAsync(other, $"SELECT pg_terminate_backend({_processId})", CancellationToken.None).ConfigureAwait(false);
+    }
+
     /// <summary>Commits or rolls back as decided. Retries while the server is unreachable, until canceled.</summary>
     public async Task FinishAsync(bool isCommitted, CancellationToken cancellationToken)
     {
@@ -125,7 +146,14 @@ internal sealed class PostgresBranch(
         {
             // The server rolls back by itself when the connection is closed or reset.
             _state = State.Over;
-            await connection.DisposeAsync().ConfigureAwait(false);
+            try
+            {
+                await connection.DisposeAsync().ConfigureAwait(false);
+            }
+            catch (NpgsqlException) when (_isInterrupted)
+            {
+                // The driver learns only now that the session has ended.
+            }
         }
 
         for (var pause = MinDelay; _state == State.Preparing; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)

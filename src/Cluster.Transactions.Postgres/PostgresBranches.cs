@@ -25,7 +25,7 @@ internal static class PostgresBranches
             .ConfigureAwait(false);
         try
         {
-            var participant = new PostgresParticipant(source, branch, number, transaction.NonGrain.Time);
+            var participant = new PostgresParticipant(source, branch, number, transaction);
             transaction.Enlist(participant);
             transaction.NonGrain.Observe(participant);
             return branch;

@@ -4,13 +4,17 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>Adapts a branch to the participant interface.</summary>
-internal sealed class PostgresParticipant(object source, PostgresBranch branch, int number, TimeProvider time)
+internal sealed class PostgresParticipant(object source, PostgresBranch branch, int number, ClusterTransaction owner)
     : IBuiltInParticipant, IAttemptObserver
 {
     /// <summary>How long the caller of a committed transaction waits for an unreachable database.</summary>
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long an aborted attempt's code may keep its connection. Orleans does not always report the end of the code.</summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromMinutes(1);
+
     private readonly TaskCompletionSource _committed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public string Name => $"PostgreSQL {number}";
 
@@ -48,8 +52,27 @@ internal sealed class PostgresParticipant(object source, PostgresBranch branch, 
         _committed.TrySetResult();
     }
 
-    public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
-        await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
+    /// <summary>Interrupts code that is still running, and closes the connection only once nothing else uses it.</summary>
+    public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken)
+    {
+        using var ended = new CancellationTokenSource();
+        var interrupting = owner.IsCodeRunning ? branch.InterruptAsync(ended.Token) : Task.CompletedTask;
+        await _ended.Task.WaitAsync(CloseTimeout, owner.NonGrain.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.CancelAsync().ConfigureAwait(false);
+        try
+        {
+            await interrupting.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (interrupting.IsCanceled)
+        {
+            // The code has ended by itself.
+        }
+        finally
+        {
+            await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>PostgreSQL's isolation level governs the reads, so only a conflict that it has reported can refute them.</summary>
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(branch.Conflict is null);
@@ -63,7 +86,8 @@ internal sealed class PostgresParticipant(object source, PostgresBranch branch, 
     /// <summary>Waits for <c>COMMIT PREPARED</c>, so that the caller's next query sees the rows.</summary>
     public async Task AttemptEndedAsync(bool isCommitted)
     {
+        _ended.TrySetResult();
         if (isCommitted)
-            await _committed.Task.WaitAsync(CommitTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _committed.Task.WaitAsync(CommitTimeout, owner.NonGrain.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -64,6 +64,8 @@ public sealed class ClusterTransaction
         : throw new ArgumentException(
             $"Register '{register.Name}' is kept in memory; only durable registers take part in transactions.", nameof(register));
 
+    internal bool IsCodeRunning => _scope.IsCodeRunning;
+
     internal RegisterPromise Promise => _scope.Context.Id.ToPromise();
 
     internal NonGrainParticipants NonGrain => _scope.NonGrain ?? throw new InvalidOperationException(

@@ -181,6 +181,46 @@ public sealed class EnlistedContextTests(ShopApplication shop) : IClassFixture<S
         Assert.Equal(["n=100", $"{Tenant}=1"], await shop.RowsAsync(_id));
     }
 
+    [LongTheory]
+    [InlineData("SELECT pg_sleep(600)")]
+    [InlineData("SELECT 1")]
+    public async Task Cancellation_WhileTheCodeRunsCommands_FreesTheRow_AndTheConnection(string sql)
+    {
+        await using var source = NpgsqlDataSource.Create($"{Login};Maximum Pool Size=2;Command Timeout=0");
+        await using var sessions =
+            shop.Source.CreateCommand($"SELECT count(*) FROM pg_stat_activity WHERE usename = 'app_{_id}' AND state <> 'idle'");
+
+        // More rounds than the pool has connections, so a leak would exhaust it.
+        for (var round = 0; round < 5; round++)
+        {
+            using var cancel = new CancellationTokenSource();
+            TaskCompletionSource hasRow = new(TaskCreationOptions.RunContinuationsAsynchronously), hasEnded = new();
+            var running = _cluster.Transactions.RunAsync(
+                async tx =>
+                {
+                    await using var database = await tx.EnlistAsync(source, cancellationToken: Token);
+                    await using var command = database.CreateCommand($"""UPDATE "Items" SET "Count" = 0 WHERE "Id" = '{_id}n'""");
+                    await command.ExecuteNonQueryAsync(Token);
+                    command.CommandText = sql;
+                    hasRow.SetResult();
+                    while (await Record.ExceptionAsync(() => command.ExecuteNonQueryAsync(Token)) is null)
+                        Token.ThrowIfCancellationRequested();
+                    hasEnded.SetResult();
+                },
+                new() { Timeout = TimeSpan.FromMinutes(5) },
+                cancel.Token);
+            await await Task.WhenAny(hasRow.Task, running);
+
+            await cancel.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+            await Eventually.TrueAsync(() => hasEnded.Task.IsCompleted, "the code's command fails");
+            await Eventually.TrueAsync(async () => await sessions.ExecuteScalarAsync(Token) is 0L, "no session is in a transaction");
+        }
+
+        Assert.Equal(["n=100"], await shop.RowsAsync(_id));
+    }
+
     private static ShopContext Context(string connection, params IInterceptor[] interceptors) =>
         new(new DbContextOptionsBuilder<ShopContext>().UseNpgsql(connection).AddInterceptors(interceptors).Options);
 
