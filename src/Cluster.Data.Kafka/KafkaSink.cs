@@ -38,6 +38,8 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     private long _published;
     private long _turns;
 
+    public bool ForgetsEpochs => true;
+
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
         await ConnectAsync(cancellationToken).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
+using Cluster.Silo.Streams.Driving;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -155,6 +156,7 @@ internal sealed partial class RestoreAgent(
                     (RegisterMapStorage.StateName, RegisterMapStorage.Key, staged.Map.ToString()),
                     .. LockEpochs.Rows(staged.LockRecords),
                     .. staged.Catalog,
+                    .. order.IsRecovery ? [] : new[] { StreamStorage.MarkOf(order.Id) },
                 ],
                 eTag,
                 order.IsRecovery ? null : staged.Rows);

@@ -6,6 +6,9 @@ internal interface IStreamSink<T> : IAsyncDisposable
     /// <summary>Whether the sink would have a result twice if the stream published it again in a later epoch.</summary>
     bool Appends => false;
 
+    /// <summary>Whether <see cref="LastPublishedAsync"/> knows only what this instance has published.</summary>
+    bool ForgetsEpochs => false;
+
     /// <summary>The newest epoch that has been published, or 0.</summary>
     ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 

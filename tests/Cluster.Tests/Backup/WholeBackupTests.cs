@@ -2,6 +2,7 @@ using System.Globalization;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Tests.Sql;
+using Cluster.Tests.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
@@ -88,6 +89,43 @@ public sealed class WholeBackupTests : IDisposable
             await using var command = database.CreateCommand(statement);
             return $"{await command.ExecuteScalarAsync(Token)}";
         }
+    }
+
+    [LongestFact]
+    public async Task RestoredStream_IntoKafka_WaitsForASkip_AfterEachRestore()
+    {
+        using var kafka = new MockKafka(("lines", 1));
+        var log = _folder.Write("app.log", "1\n");
+        await using var cluster = await RestartingCluster.StartAsync(
+            1,
+            new() { ["ConnectionStrings:kafka"] = kafka.Address, ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory },
+            silo => silo.AddKafkaStreams());
+        await cluster.Client.Streams.From(new TextFiles(log)).To(new KafkaOutput<string>("kafka", "lines")).StartAsync("copy", Token);
+        await ArrivesAsync("1");
+
+        // The second backup is of a cluster that was itself restored.
+        foreach (var round in (string[])["a", "b"])
+        {
+            await cluster.Client.Backups.CreateAsync(Backup + round, cancellationToken: Token);
+            await File.AppendAllTextAsync(log, $"{round}\n", Token);
+            await ArrivesAsync(round);
+
+            await cluster.RestoreAsync(Backup + round, replace: true);
+
+            var stream = cluster.Client.Streams.Get("copy");
+            await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status => status.HeldAt is not null);
+            Assert.Single(kafka.Read("lines"), read => read.Message.Value == round);
+            await stream.SkipAsync(Token);
+            await File.AppendAllTextAsync(log, $"after {round}\n", Token);
+            await ArrivesAsync($"after {round}");
+        }
+
+        await cluster.StartAsync(await cluster.StopAsync());
+        await File.AppendAllTextAsync(log, "restarted\n", Token);
+        await ArrivesAsync("restarted");
+
+        Task ArrivesAsync(string line) =>
+            Eventually.TrueAsync(() => kafka.Read("lines").Exists(read => read.Message.Value == line), $"the topic has {line}");
     }
 
     [LongTheory]

@@ -96,7 +96,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => _member.FindPartsAsync(default);
 
-    public Task<(long Any, long Appended)> LastPublishedAsync() => _sinks.LastPublishedAsync(default);
+    public Task<SinkEpochs> LastPublishedAsync() => _sinks.LastPublishedAsync(default);
 
     public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
     {

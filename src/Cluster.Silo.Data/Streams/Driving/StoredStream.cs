@@ -17,8 +17,16 @@ internal sealed record StoredStream(StreamPlan Plan, DateTimeOffset StartedAt, S
 internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeProvider time, ILogger logger)
 {
     private const string StateName = "stream";
+    private const string RestoreStateName = "last-restore";
+    private static readonly GrainId RestoreGrain = GrainId.Create("cluster-registers", RestoreStateName);
     private readonly JsonRow _row = new(storage, StateName, stream);
     private (string? Json, string? ETag) _state;
+
+    /// <summary>The document that a restore writes with the backup's rows, so that the streams know of it.</summary>
+    public static (string State, GrainId Grain, string Json) MarkOf(Guid restore) => (RestoreStateName, RestoreGrain, $"{restore:N}");
+
+    /// <summary>Returns the ID of the cluster's last restore, or null.</summary>
+    public async Task<string?> ReadRestoreAsync() => (await new JsonRow(storage, RestoreStateName, RestoreGrain).ReadAsync()).Json;
 
     public async Task<StoredStream?> ReadAsync()
     {

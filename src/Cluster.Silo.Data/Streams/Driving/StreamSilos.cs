@@ -109,7 +109,7 @@ internal sealed class StreamSilos(
     /// <summary>Drives the stream until it ends or another driver has taken over.</summary>
     public async Task DriveAsync()
     {
-        _driver = new StreamDriver(stream.Record, this, StreamRules.Standard);
+        _driver = new StreamDriver(stream.Record, this, StreamRules.Standard, await RepeatAsync(storage.ReadRestoreAsync));
         var code = await RepeatAsync(() => services.CodeOfAsync(stream.Plan));
         var connections = services.Connections(_plan);
         await using var sinks = new StreamSinks(code, connections);
@@ -155,7 +155,7 @@ internal sealed class StreamSilos(
         return parts;
     });
 
-    public Task<(long Any, long Appended)> LastPublishedAsync() => RepeatAsync(async () =>
+    public Task<SinkEpochs> LastPublishedAsync() => RepeatAsync(async () =>
     {
         var last = await _sinks!.LastPublishedAsync(stopping);
         if (Record.Run > 0 && last.Any > Record.Epoch)

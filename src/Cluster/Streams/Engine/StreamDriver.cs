@@ -20,8 +20,7 @@ internal interface IStreamSilos
     /// <summary>The parts of all sources, without positions.</summary>
     Task<IReadOnlyList<AssignedPart>> FindPartsAsync();
 
-    /// <summary>The last epoch that any sink and an appending sink have, from this stream or an earlier one of its name; or 0.</summary>
-    Task<(long Any, long Appended)> LastPublishedAsync();
+    Task<SinkEpochs> LastPublishedAsync();
 
     /// <summary>Publishes a record's results or dead letters. Retries until the sinks accept them all or reject some.</summary>
     /// <returns>Whether another driver has taken over, and the results to set aside before the next attempt.</returns>
@@ -45,7 +44,11 @@ internal interface IStreamSilos
 /// storing the record, the results are published, and only then the next epoch ends. After any failure, a new run starts and the silos roll
 /// back to the last committed epoch.
 /// </summary>
-internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, StreamRules rules)
+/// <param name="record">The stored record.</param>
+/// <param name="silos">The silos and sinks.</param>
+/// <param name="rules">The rules of the protocol.</param>
+/// <param name="restore">The ID of the cluster's last restore, or null.</param>
+internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, StreamRules rules, string? restore = null)
 {
     /// <summary>The stream fails after this many failed runs without sufficient progress.</summary>
     public const int MaxFailures = 4;
@@ -89,8 +92,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
 
         var abandoned = _saved.Abandoned.ToList();
-        var epoch = Record.Run == 0 ? (await silos.LastPublishedAsync().ConfigureAwait(false)).Any : Record.Epoch;
-        if (!await SaveAsync(Record with { Run = Record.Run + 1, Silos = active, Epoch = epoch }).ConfigureAwait(false))
+        var start = Record.Run > 0
+            ? Record
+            : Record with { Epoch = (await silos.LastPublishedAsync().ConfigureAwait(false)).Any, Restore = restore };
+        if (!await SaveAsync(start with { Run = Record.Run + 1, Silos = active }).ConfigureAwait(false))
             return Next.End;
 
         await silos.DeleteAsync(abandoned).ConfigureAwait(false);
@@ -141,25 +146,43 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     /// </summary>
     private async Task<bool> PassSinksAsync()
     {
-        var (published, appended) = _hasAskedSinks ? (0, 0) : await silos.LastPublishedAsync().ConfigureAwait(false);
+        if (_hasAskedSinks)
+            return true;
+
+        var sinks = await silos.LastPublishedAsync().ConfigureAwait(false);
         _hasAskedSinks = true;
-        if (appended > Record.Epoch && Repetition(appended) is var held && !Record.Skipped.Contains(held.Held.Id))
+        if (Repetitions(sinks).FirstOrDefault(repetition => !Record.Skipped.Contains(repetition.Held.Id)) is { } held)
         {
             await SaveAsync(Record with { Phase = StreamPhase.Failed, Error = held.Message, Held = held.Held, Results = [] })
                 .ConfigureAwait(false);
             return false;
         }
 
-        return published <= Record.Epoch
-            || await SaveAsync(Record with { Epoch = published + EpochsPastSinks, Results = [] }).ConfigureAwait(false);
+        var passed = Record with { Restore = restore };
+        if (sinks.Any > Record.Epoch)
+            return await SaveAsync(passed with { Epoch = sinks.Any + EpochsPastSinks, Results = [] }).ConfigureAwait(false);
+
+        return Record.Restore == restore || await SaveAsync(passed).ConfigureAwait(false);
     }
 
-    private static HeldException Repetition(long epoch) => new(
-        new DeadLetter(
-            $"the results up to epoch {epoch}",
-            "a sink",
-            "It has later results than the stream's state, as after a restore. Remove them first, or the stream writes them again"),
-        needsSkip: true);
+    private IEnumerable<HeldException> Repetitions(SinkEpochs sinks)
+    {
+        if (sinks.Appended > Record.Epoch)
+        {
+            yield return Held(
+                $"the results up to epoch {sinks.Appended}",
+                "It has later results than the stream's state, as after a restore. Remove them first, or the stream writes them again");
+        }
+
+        if (sinks.IsIncomplete && Record.Restore != restore)
+        {
+            yield return Held(
+                $"the results before restore {restore}",
+                "A topic may have later results than the backup, and the stream would produce them again. Prepare its consumers first");
+        }
+
+        static HeldException Held(string results, string error) => new(new DeadLetter(results, "a sink", error), needsSkip: true);
+    }
 
     private async Task<Next> EndEpochAsync()
     {

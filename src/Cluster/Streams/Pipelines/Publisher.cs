@@ -27,6 +27,9 @@ internal abstract class Publisher : IAsyncDisposable
     /// <inheritdoc cref="IStreamSink{T}.Appends"/>
     public abstract bool Appends { get; }
 
+    /// <inheritdoc cref="IStreamSink{T}.ForgetsEpochs"/>
+    public abstract bool ForgetsEpochs { get; }
+
     /// <summary>The sink's last epoch, from this stream or an earlier one with the same name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
@@ -55,6 +58,8 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
     public override object Sink => sink;
 
     public override bool Appends => sink.Appends;
+
+    public override bool ForgetsEpochs => sink.ForgetsEpochs;
 
     public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
 

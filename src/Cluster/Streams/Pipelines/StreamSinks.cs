@@ -22,8 +22,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     public IEnumerable<int> Outputs(bool ofLetters) =>
         Enumerable.Range(0, code.Outputs.Count).Where(output => code.Outputs[output].TakesDeadLetters == ofLetters);
 
-    /// <summary>The last epoch that a sink has, and the last that an appending sink has; or 0.</summary>
-    public async Task<(long Any, long Appended)> LastPublishedAsync(CancellationToken cancellationToken)
+    public async Task<SinkEpochs> LastPublishedAsync(CancellationToken cancellationToken)
     {
         var (any, appended) = (0L, 0L);
         foreach (var publisher in Enumerable.Range(0, code.Outputs.Count).Select(PublisherOf))
@@ -32,7 +31,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
             (any, appended) = (Math.Max(any, last), Math.Max(appended, publisher.Appends ? last : 0));
         }
 
-        return (any, appended);
+        return new SinkEpochs(any, appended, _publishers.Values.Any(publisher => publisher.ForgetsEpochs));
     }
 
     /// <summary>Publishes a record's epoch to one sink, or returns the results that must be set aside first.</summary>
@@ -102,3 +101,9 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     private Publisher PublisherOf(int output) =>
         _publishers.GetValueOrDefault(output) ?? (_publishers[output] = code.Outputs[output].Open(connections, output));
 }
+
+/// <summary>What the sinks have, from this stream or an earlier one of its name.</summary>
+/// <param name="Any">The last epoch that a sink has, or 0.</param>
+/// <param name="Appended">The last epoch that an appending sink has, or 0.</param>
+/// <param name="IsIncomplete">Whether a sink cannot say.</param>
+internal readonly record struct SinkEpochs(long Any, long Appended, bool IsIncomplete);

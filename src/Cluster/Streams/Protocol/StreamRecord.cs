@@ -31,6 +31,10 @@ internal sealed record StreamRecord
     /// <summary>The ids of the last events that were skipped.</summary>
     public string[] Skipped { get; init; } = [];
 
+    /// <summary>The ID of the last restore that the stream has gone on from, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Restore { get; init; }
+
     /// <summary>The number of failed runs since the stream last made sufficient progress.</summary>
     public int Failures { get; init; }
 

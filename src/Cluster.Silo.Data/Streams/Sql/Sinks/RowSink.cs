@@ -11,6 +11,8 @@ internal sealed class RowSink<T>(IStreamSink<T> inner, SqlSink sink, Func<string
 
     public bool Appends => inner.Appends;
 
+    public bool ForgetsEpochs => inner.ForgetsEpochs;
+
     public ValueTask PublishAsync(long epoch, IReadOnlyList<string> items, CancellationToken cancellationToken) =>
         PublishAsync(epoch, items, [], cancellationToken);
 

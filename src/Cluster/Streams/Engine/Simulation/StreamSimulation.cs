@@ -315,7 +315,7 @@ internal sealed class StreamSimulation(
 
         public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => world._silos[0].Member.FindPartsAsync(CancellationToken.None);
 
-        public Task<(long Any, long Appended)> LastPublishedAsync() => sinks.LastPublishedAsync(CancellationToken.None);
+        public Task<SinkEpochs> LastPublishedAsync() => sinks.LastPublishedAsync(CancellationToken.None);
 
         public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
         {
