@@ -8,7 +8,8 @@ namespace Cluster.Cli.Resources;
 /// <summary>A resource or group name, with shell completions from the running cluster.</summary>
 internal static class ResourceArgument
 {
-    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(1);
+    /// <summary>It includes compiling the HTTP client, which takes seconds on a busy machine. A stopped cluster refuses at once.</summary>
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(10);
 
     public static Argument<string> Create(string name, string description, Func<ResourceStatus, IEnumerable<string>>? candidates = null)
     {
