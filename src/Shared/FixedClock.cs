@@ -14,7 +14,7 @@ internal static class FixedClock
         var (edited, copied) = (new StringBuilder(), 0);
         for (var at = 0; at < tokens.Count; at++)
         {
-            var isCall = isKeyword ? !Is(at - 1, ".") && !Is(at - 1, "AS") : Is(at + 1, "(") && Is(at + 2, ")");
+            var isCall = isKeyword ? !IsColumnName(at) : HasParentheses(at);
             if (isCall && Is(at, function))
             {
                 edited.Append(sql.AsSpan(copied..tokens[at].Start)).Append("CAST('").Append(text).Append("+00' AS TIMESTAMPTZ)");
@@ -23,6 +23,10 @@ internal static class FixedClock
         }
 
         return copied == 0 ? sql : edited.Append(sql.AsSpan(copied)).ToString();
+
+        bool IsColumnName(int at) => Is(at - 1, ".") || Is(at - 1, "AS");
+
+        bool HasParentheses(int at) => Is(at + 1, "(") && Is(at + 2, ")");
 
         bool Is(int at, string token) => tokens.ElementAtOrDefault(at).Is(token);
     }

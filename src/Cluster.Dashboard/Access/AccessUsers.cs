@@ -76,7 +76,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
 
     /// <summary>The cluster's owner, if the token is the cluster's secret. Otherwise null.</summary>
     public ClaimsPrincipal? FindOwner(string? token, string scheme) =>
-        HasSecret && secret.Find() is { } known && AccessScheme.Matches(token, known) ? OfOwner(known, scheme) : null;
+        FindSecret() is { } known && AccessScheme.Matches(token, known) ? OfOwner(known, scheme) : null;
 
     /// <summary>The user with this token, or null.</summary>
     public ClaimsPrincipal? Find(string? token, string scheme)
@@ -99,7 +99,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
         if (IsOfProvider(cookie))
             return settings.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null;
         if (cookie.FindFirstValue(SecretClaim) is { } ofSecret)
-            return HasSecret && secret.Find() is { } known && Digest(known) == ofSecret ? OfOwner(known, scheme) : null;
+            return FindSecret() is { } known && Digest(known) == ofSecret ? OfOwner(known, scheme) : null;
         if (cookie.FindFirstValue(TokenClaim) is not { } digest)
             return settings.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null;
 
@@ -124,6 +124,8 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options, ClusterSecret
             : name is null || name == claimed ? claimed
             : $"{name}, for {claimed}";
     }
+
+    private string? FindSecret() => HasSecret ? secret.Find() : null;
 
     private static bool IsNamed(ClaimsPrincipal user) => user.HasClaim(claim => claim.Type is TokenClaim or ProviderClaim);
 

@@ -58,7 +58,8 @@ internal sealed class ClusterSecret
         var isLocal = _isSilo || (connection.RemoteEndPoint is IPEndPoint silo && IPAddress.IsLoopback(silo.Address));
         var isInMemory = connection.GetType().Assembly.GetName().Name == "Orleans.TestingHost";
         var isProtected = isInMemory || connection.Features.Get<ITlsConnectionFeature>() is not null;
-        return IsOfAccount && (isProtected || !isLocal) ? null : Find();
+        var isLocalPlaintext = isLocal && !isProtected;
+        return isLocalPlaintext || !IsOfAccount ? Find() : null;
     }
 
     /// <summary>Returns the secret, or null if there is none. A client rereads the file, because the silos may start later.</summary>
