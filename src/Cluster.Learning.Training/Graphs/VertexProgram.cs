@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>
@@ -6,6 +8,9 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal abstract class VertexProgram
 {
+    /// <summary>The culture that callers must set, because the methods call the user's functions.</summary>
+    public CultureInfo Culture { get; init; } = CultureInfo.InvariantCulture;
+
     public abstract VertexState Start();
 
     public abstract Frontier Send(VertexState state);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Compute;
@@ -76,7 +77,7 @@ internal sealed class WorkerSet : IDisposable
     {
         foreach (var work in _queue.GetConsumingEnumerable())
         {
-            using var culture = new InvariantScope();
+            using var culture = new CultureScope(CultureInfo.InvariantCulture);
             work();
         }
     }

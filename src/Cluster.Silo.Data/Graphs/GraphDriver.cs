@@ -96,8 +96,8 @@ internal sealed class GraphDriver(
 
     private async Task<VertexState> IterateAsync(GraphRun run)
     {
-        using var culture = new InvariantScope();
         var program = await Task.Run(() => run.CreateProgram(_files, _services.Pregel), cancellationToken);
+        using var culture = new CultureScope(program.Culture);
         var state = (learner.Journal.Find(0)?.Step as Trained<VertexState>)?.Model is { } resumed
             ? Copy(resumed)
             : await Task.Run(program.Start, cancellationToken);

@@ -82,6 +82,7 @@ internal sealed record DeliverWork(GraphRun Run, Frontier? Senders, string? File
     {
         var program = Share(memory, () => Run.CreateProgram(files, memory.Services.Pregel));
         var senders = Senders ?? Share(memory, () => files.Read<Frontier>(File!), File!);
+        using var culture = new CultureScope(program.Culture);
         return program.Deliver(files.Block(unit), senders) is { } inbox ? new Inboxes([inbox]) : null;
     }
 }

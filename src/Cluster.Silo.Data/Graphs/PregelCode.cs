@@ -33,11 +33,12 @@ internal sealed class PregelCode(SiloUploads uploads, IOptions<ClusterDataOption
             var (context, assemblies) = PipelineAssemblies.Load(algorithm.Functions!, algorithm.Assembly, build, options.Value);
             var functions =
                 algorithm.Functions!.Root.Functions.Select(new PlanReader(assemblies, GraphAlgorithm.Names).ReadFunction).ToArray();
+            var culture = algorithm.Functions.CreateCulture();
             return algorithm.Kind == GraphAlgorithmKind.LongPregel
-                ? new Program<long>(algorithm, vertices, functions) { Context = context }
-                : new Program<double>(algorithm, vertices, functions) { Context = context };
+                ? new Program<long>(algorithm, vertices, functions) { Context = context, Culture = culture }
+                : new Program<double>(algorithm, vertices, functions) { Context = context, Culture = culture };
         }
-        catch (JobCodeException e)
+        catch (Exception e) when (e is JobCodeException or ClusterException)
         {
             throw new TableException($"Pregel's functions cannot be loaded: {e.Message}", e);
         }

@@ -89,7 +89,7 @@ public sealed class Graph : IAsyncDisposable
         var functions = writer.WriteFunctions(start, send, update);
         var algorithm =
             new GraphAlgorithm(kind) { Functions = functions, Combine = combine, Rounds = mostRounds, OnlyChanged = onlyChanged };
-        return new(this, algorithm, writer.Assemblies) { Warning = writer.Warning };
+        return new(this, algorithm, writer.Assemblies);
     }
 
     /// <summary>Deletes the stored copy. If that fails, the silos delete it after a day.</summary>

@@ -21,8 +21,6 @@ public sealed class GraphQuery<T>
     internal GraphQuery(Graph graph, GraphAlgorithm algorithm, IReadOnlyList<Assembly>? assemblies = null) =>
         (_graph, _algorithm, _assemblies) = (graph, algorithm, assemblies ?? []);
 
-    internal string? Warning { get; init; }
-
     /// <summary>Returns up to 100,000 vertex IDs with their values. See <see cref="RunAsync"/>.</summary>
     public async Task<IReadOnlyList<KeyValuePair<string, T>>> TopAsync(int count, CancellationToken cancellationToken = default) =>
         (await ComputeAsync(count, null, null, escapeFormulas: false, null, cancellationToken).ConfigureAwait(false)).Top;
@@ -75,10 +73,7 @@ public sealed class GraphQuery<T>
         {
             var result = await _graph.Graphs.RunAsync<RunGraphResult>(task, progress, cancellationToken).ConfigureAwait(false);
             var values = result.Vertices.Zip(result.Values, (id, bits) => KeyValuePair.Create(id, Unsafe.BitCast<long, T>(bits)));
-            return new GraphResult<T>([.. values], result.Count, result.Rounds, result.HasConverged)
-            {
-                Warnings = Warning is null ? result.Warnings : [.. result.Warnings, Warning],
-            };
+            return new GraphResult<T>([.. values], result.Count, result.Rounds, result.HasConverged) { Warnings = result.Warnings };
         }
         catch (GraphFailedException e) when (_assemblies.Count > 0)
         {

@@ -106,13 +106,13 @@ public sealed class ClusterStreams
     internal static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         ThrowIfInvalid(name);
-        var plan = StreamCode.Write(outputs, out assemblies, out var warning);
+        var plan = StreamCode.Write(outputs, out assemblies);
         var pieces = StreamPieces.Of(StreamCode.Read(plan, assemblies));
         return pieces.Where(piece => piece.Name is not null).OrderBy(piece => piece.Kind == PieceKind.State)
             .GroupBy(piece => piece.Kind == PieceKind.State ? $"operator {piece.Name}" : piece.Title, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Count() > 1) is { } twice
             ? throw new ArgumentException($"The stream {name} has the {twice.Key} twice. Give each a name of its own.")
-            : new StreamPlan(name, plan.Write(), null) { Pieces = pieces, Warning = warning };
+            : new StreamPlan(name, (plan with { Culture = null }).Write(), null) { Pieces = pieces, Culture = plan.Culture };
     }
 
     internal static void ThrowIfInvalid(string name, string named = "a stream")

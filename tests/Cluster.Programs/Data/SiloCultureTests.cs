@@ -13,7 +13,7 @@ public sealed class SiloCultureTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact(Timeout = 120_000)]
-    public async Task Silo_OnAGermanMachine_HasNamedCulturesAndTimeZones_AndTheInvariantDefault()
+    public async Task Silo_OnAGermanMachine_HasNamedCulturesAndTimeZones_AndThatOfTheProgram()
     {
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
         await using var silos = await StartAsync("LC_ALL", "de_DE.UTF-8");
@@ -30,7 +30,7 @@ public sealed class SiloCultureTests : IDisposable
     }
 
     [Fact(Timeout = 120_000)]
-    public async Task Silo_WithoutIcu_Starts_AndItsJobsWarn()
+    public async Task Silo_WithoutIcu_Starts_RefusesANamedCulture_AndWarnsOtherwise()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "ICU is part of the other operating systems.");
 
@@ -42,9 +42,13 @@ public sealed class SiloCultureTests : IDisposable
         await using var silos = await StartAsync("LD_LIBRARY_PATH", _folder.File("lib"));
         var cluster = await silos.ConnectAsync(Token);
 
-        var written = await cluster.Data.ReadText(_folder.Write("words.txt", "cafe\u0301")).Select(line => new { line.Normalize().Length })
-            .WriteJsonAsync(_folder.File("out.jsonl"), Token);
+        var lengths = cluster.Data.ReadText(_folder.Write("words.txt", "cafe\u0301")).Select(line => new { line.Normalize().Length });
+        CultureInfo.CurrentCulture = new("de-DE");
+        var refusal = await Assert.ThrowsAsync<Cluster.Data.JobFailedException>(() => lengths.CountAsync(Token));
+        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+        var written = await lengths.WriteJsonAsync(_folder.File("out.jsonl"), Token);
 
+        Assert.Contains("de-DE, which a silo lacks", refusal.Message, StringComparison.Ordinal);
         Assert.Contains("Install libicu", Assert.Single(written.Warnings), StringComparison.Ordinal);
         Assert.Contains("Install libicu", silos.Silos[0].Output, StringComparison.Ordinal);
     }

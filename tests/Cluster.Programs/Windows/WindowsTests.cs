@@ -132,6 +132,7 @@ public sealed partial class WindowsTests(PackagesUnderWine packages) : IClassFix
             using Cluster;
             using Cluster.Streams;
 
+            System.Globalization.CultureInfo.CurrentCulture = System.Globalization.CultureInfo.InvariantCulture;
             await using var cluster = await ClusterClient.ConnectAsync();
             Console.WriteLine(await cluster.Data.ReadText(args[0]).CountAsync());
             await cluster.Streams.From(new TextFiles(args[0])).WithTime(line => DateTimeOffset.Parse(line), TimeSpan.Zero)

@@ -83,6 +83,18 @@ public sealed class GraphQueryTests(GraphCluster cluster)
     }
 
     [LongFact]
+    public async Task Pregel_Functions_HaveTheProgramsCulture()
+    {
+        await using var graph = await cluster.ReadAsync("from,to\na,b");
+        System.Globalization.CultureInfo.CurrentCulture = new("de-DE");
+
+        var query = graph.Pregel<double>(
+            _ => double.Parse("0,5"), _ => double.Parse("0,25"), Combine.Sum, (x, y) => x + y + double.Parse("0,125"), 1);
+
+        Assert.Equal([KeyValuePair.Create("b", 0.875)], await query.TopAsync(1, Token));
+    }
+
+    [LongFact]
     public async Task Pregel_ThatReadsAStaticField_GetsTheProgramsValue()
     {
         await using var graph = await cluster.ReadAsync("from,to\na,b\nc,b");

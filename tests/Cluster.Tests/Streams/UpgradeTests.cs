@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
@@ -44,6 +45,31 @@ public sealed class UpgradeTests(StreamSilos cluster)
         Assert.Equal(
             ("a\na\na\n", "note\n"),
             (await File.ReadAllTextAsync(copy.Path, Ended), await File.ReadAllTextAsync(folder.File("new.txt"), Ended)));
+    }
+
+    [LongTheory]
+    [InlineData("de-DE", "en-US", "1,5")]
+    [InlineData("", "de-DE", "1.5")]
+    public async Task Stream_RestartedOrUpgradedUnderAnotherCulture_KeepsItsFirst(string first, string later, string key)
+    {
+        var name = $"culture_{first.Length}";
+        var outputs = Purchases.GroupBy(sale => (sale.Price / 2m).ToString())
+            .Select(g => new Takings($"{g.Key} " + 1.5.ToString(), g.Sum(sale => sale.Price))).ToView(name);
+        CultureInfo.CurrentCulture = new(first);
+        var stream = await outputs.StartAsync(name, Ended);
+        CultureInfo.CurrentCulture = new(later);
+        StreamOutputs[] builds = [outputs, outputs.And(Purchases.ToView($"{name}_all"))];
+
+        foreach (var (index, build) in builds.Index())
+        {
+            await stream.StopAsync(Ended);
+            await build.StartAsync(name, Ended);
+            await stream.PushAsync([new Purchase("a", 3)], null, Ended);
+            await cluster.ShowsAsync(name, new Takings($"{key} {key}", 3 * (index + 1)));
+        }
+
+        await stream.StopAsync(Ended);
+        await cluster.ShowsAsync(name, new Takings($"{key} {key}", 6));
     }
 
     [LongFact]

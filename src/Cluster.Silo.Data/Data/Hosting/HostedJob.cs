@@ -68,6 +68,15 @@ internal sealed class HostedJob : IDisposable
     /// <summary>Completes when the driver announces another output.</summary>
     public Task OutputsChanged => _outputsChanged.Next;
 
+    /// <summary>Runs a step that calls the user's code on a worker, under the job's culture.</summary>
+    public Task<T> RunCodeAsync<T>(Func<T> step, CancellationToken cancellationToken) => Services.Workers.RunAsync(
+        () =>
+        {
+            using var culture = new CultureScope(Code.Culture);
+            return step();
+        },
+        cancellationToken);
+
     public void Touch() => LastCall = Services.Time.GetTimestamp();
 
     public TaskOutput? OutputOf(TaskId task) => _outputs.TryGetValue(task, out var output) ? output : null;

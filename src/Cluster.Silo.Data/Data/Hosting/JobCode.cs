@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.Loader;
 using Cluster.Data;
@@ -16,6 +17,9 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
 {
     /// <summary>The number of shuffles.</summary>
     public abstract int Shuffles { get; }
+
+    /// <summary>The culture under which the user's code runs.</summary>
+    public CultureInfo Culture { get; protected init; } = CultureInfo.InvariantCulture;
 
     protected JobSpec Spec => spec;
 

@@ -11,7 +11,7 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
     {
         var stopping = task.Stopping.Token;
         var split = job.Splits[task.Attempt.Task.Index];
-        var (output, done) = await job.Services.Workers.RunAsync(() => Map(stopping), stopping);
+        var (output, done) = await job.RunCodeAsync(() => Map(stopping), stopping);
         if (stopping.IsCancellationRequested)
         {
             output.Dispose();

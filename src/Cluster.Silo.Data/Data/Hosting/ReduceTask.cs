@@ -43,7 +43,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         }
 
         task.SetShuffled();
-        var output = await Workers.RunAsync(() => code.FinishReduce(merge, job, task), task.Stopping.Token);
+        var output = await job.RunCodeAsync(() => code.FinishReduce(merge, job, task), task.Stopping.Token);
         if (task.Stopping.IsCancellationRequested)
         {
             output.Dispose();

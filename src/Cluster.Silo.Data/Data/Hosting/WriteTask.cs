@@ -54,7 +54,7 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
         }
 
         var merge = new PairMerge(ordering, feeds.Keys);
-        while (await Workers.RunAsync(() => merge.Run(take), Stopping) is { } starved)
+        while (await job.RunCodeAsync(() => merge.Run(take), Stopping) is { } starved)
             await feeds[starved].RefillAsync();
     }
 }

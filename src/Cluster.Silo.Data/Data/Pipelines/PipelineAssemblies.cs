@@ -22,9 +22,12 @@ internal static class PipelineAssemblies
     /// <param name="options">Names the folder.</param>
     /// <param name="isResumed">True for a stream that has started before, and must not stop because a static field has changed.</param>
     /// <exception cref="JobCodeException">An assembly is missing or is a different build, or a static field differs.</exception>
+    /// <exception cref="ClusterException">This silo lacks the plan's culture.</exception>
     public static (AssemblyLoadContext? Context, IReadOnlyList<Assembly> Assemblies) Load(
         PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options, bool isResumed = false)
     {
+        // The initializers of static fields run here.
+        using var culture = new CultureScope(plan.CreateCulture());
         var (context, assemblies) = Find(plan, file, build, options);
         if (StaticFields.Restore(plan, assemblies) is not { } refusal || isResumed)
             return (context, assemblies);

@@ -19,6 +19,9 @@ internal sealed class PipelineCode
     public PipelineCode(PipelinePlan plan, IReadOnlyList<Assembly> assemblies)
     {
         var root = Root = new PlanReader(assemblies).Read(plan.Root);
+
+        // The write task only merges, so each task must hand it its items in order.
+        root = root.IsScattered ? root.Carried() : root;
         IsCarried = root.IsMapped;
         Result = IsCarried ? root.Carried() : Gathered(root).Carried();
         StagesOf(Result);

@@ -24,7 +24,11 @@ internal sealed class PipelineJobCode(
         {
             var plan = PipelinePlan.Read(planText);
             (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
-            var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), options.MaxLineBytes);
+            var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), options.MaxLineBytes)
+            {
+                Culture = plan.CreateCulture(),
+            };
+            using var culture = new CultureScope(code.Culture);
             code.CreateMap(0, null);
             return code;
         }

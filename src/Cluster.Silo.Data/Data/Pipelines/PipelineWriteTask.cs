@@ -17,11 +17,17 @@ internal sealed class PipelineWriteTask(HostedJob job, HostedTask task, Pipeline
     protected override async Task<WrittenResult> WriteAsync(ResultFile? file)
     {
         using var result = CreateResult(file);
-        var run = await Workers.RunAsync(() => StageRun.Last(pipeline, result, Stopping), Stopping);
+        var run = await Job.RunCodeAsync(() => StageRun.Last(pipeline, result, Stopping), Stopping);
         var parts = pipeline.ResultFrom.SelectMany(stage => Job.Plan.TasksOf(stage, Job.Splits.Count))
             .Select(source => (source, Job.Plan.SegmentOf(pipeline.Shuffles, 0, source)));
         await MergeAsync(parts, PairOrdering.ByKey, ResultLines.Into(result, run));
-        await Workers.RunAsync(run.Complete, Stopping);
+        await Job.RunCodeAsync(
+            () =>
+            {
+                run.Complete();
+                return true;
+            },
+            Stopping);
         if (file is not null)
         {
             await Workers.RunAsync(file.Complete, Stopping);

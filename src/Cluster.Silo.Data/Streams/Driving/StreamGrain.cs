@@ -77,6 +77,8 @@ internal sealed class StreamGrain(
             if (IsRunning && _stream!.Plan.IsSameBuild(plan))
                 return;
 
+            // The stored keys and results were computed under the first culture, so an upgrade keeps it.
+            plan = plan with { Culture = (_stream?.Plan ?? plan).Culture };
             await builds.UseAsync(plan.Assembly);
             await CheckAsync(plan);
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
@@ -391,8 +393,7 @@ internal sealed class StreamGrain(
     {
         try
         {
-            // The stream engine runs off the grain's scheduler. Its sinks call the properties of the user's types.
-            using var culture = new InvariantScope();
+            // The stream engine runs off the grain's scheduler.
             await Task.Run(cluster.DriveAsync, ending);
         }
         catch (Exception) when (ending.IsCancellationRequested)

@@ -112,6 +112,9 @@ internal sealed class StreamSilos(
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard, await RepeatAsync(storage.ReadRestoreAsync));
         var code = await RepeatAsync(() => services.CodeOfAsync(stream.Plan));
         var connections = services.Connections(_plan);
+
+        // The sinks call the properties of the user's types.
+        using var culture = new CultureScope(code.Culture);
         await using var sinks = new StreamSinks(code, connections);
         (_sinks, _graph) = (sinks, new StreamGraph(code, sinks, services.Time));
         _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));

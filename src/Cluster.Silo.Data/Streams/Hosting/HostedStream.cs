@@ -117,7 +117,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private async Task ReadAsync()
     {
         // Sources construct the user's types.
-        using var culture = new InvariantScope();
+        using var culture = new CultureScope(_code.Culture);
         var (pause, next) = (MinDelay, 0);
         var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)

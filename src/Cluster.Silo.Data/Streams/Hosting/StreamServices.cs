@@ -78,7 +78,7 @@ internal sealed class StreamServices(
     {
         try
         {
-            var pipeline = PipelinePlan.Read(plan.Pipeline);
+            var pipeline = PipelinePlan.Read(plan.Pipeline) with { Culture = plan.Culture };
             var build = await uploads.FetchAsync(plan.Assembly);
             var grains = provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Interfaces;
             build = pipeline.Root.Uses(ICallNode.SelectAsync) ? build?.Sharing(grains.Select(grain => grain.Assembly)) : build;

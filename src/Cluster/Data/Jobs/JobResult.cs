@@ -41,8 +41,7 @@ public sealed record JobResult(
 
     /// <summary>
     /// Gets warnings that the result may be wrong even though the job succeeded: one for each file that has a totals row. There are at
-    /// most 21; the 21st gives the number of remaining files. A pipeline also warns of functions that depend on the program's culture, and
-    /// of properties that it could not write.
+    /// most 21; the 21st gives the number of remaining files. A pipeline also warns of properties that it could not write.
     /// </summary>
     public IReadOnlyList<string> Warnings
     {

@@ -14,6 +14,9 @@ internal enum AggregateKind : byte
 
     /// <summary>Not an aggregate: a copy of the group's key that preserves its <c>DateTimeKind</c> values.</summary>
     Key,
+
+    /// <summary>Not an aggregate: the position of an item. After a sort, the least one is the position of the group.</summary>
+    Position,
 }
 
 /// <summary>The methods of a group that depend on the order of its items.</summary>
@@ -196,6 +199,11 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
             HasFailed = true;
             codec.Write(Key, value);
             HasFailed = false;
+
+            // A key has no scale. A retraction must not add one, because it has to equal a pair that a stream may have stored without.
+            if (value is decimal number && !output.SupportsRetraction)
+                Key.Write(number.Scale);
+
             Emit(1, AggregateKind.Sum);
             return value;
         }

@@ -9,7 +9,10 @@ namespace Cluster.Data;
 /// <para>
 /// Functions run on the silos. They may capture local variables of these types: primitives, strings, dates, Guid, enums, cultures,
 /// records, and arrays, lists, sets and dictionaries of those. They see the values that these variables and static fields have when the job
-/// starts, and must not change them. Their current culture is the invariant culture.
+/// starts, and must not change them. Their current culture is that of the program when it starts the job.
+/// </para>
+/// <para>
+/// Groups, joins and distinct items are in key order. After <see cref="OrderBy"/>, they are in the order that LINQ gives them.
 /// </para>
 /// </summary>
 public sealed class Dataset<T>
@@ -55,13 +58,13 @@ public sealed class Dataset<T>
         return Then(new ConcatNode<T>(new NodeParts([Node, other.Node], [])));
     }
 
-    /// <summary>Returns the distinct items of two datasets, sorted.</summary>
+    /// <summary>Returns the distinct items of two datasets. See <see cref="Distinct"/>.</summary>
     public Dataset<T> Union(Dataset<T> other) => Concat(other).Distinct();
 
-    /// <summary>Returns the distinct items, sorted.</summary>
-    public Dataset<T> Distinct() => Then(new DistinctNode<T>(Parts()));
+    /// <summary>Returns the distinct items, sorted. After a sort, they keep its order.</summary>
+    public Dataset<T> Distinct() => Then<T>(Node.IsSorted ? new DistinctByNode<T, T>(Parts()) : new DistinctNode<T>(Parts()));
 
-    /// <summary>Returns the first item of each distinct key, sorted by key.</summary>
+    /// <summary>Returns the first item of each distinct key, sorted by key. After a sort, the items keep its order.</summary>
     public Dataset<T> DistinctBy<TKey>(Func<T, TKey> keySelector) => Then(new DistinctByNode<T, TKey>(Parts(keySelector)));
 
     /// <summary>Counts the occurrences of each distinct item. The results are sorted by item.</summary>
@@ -93,7 +96,7 @@ public sealed class Dataset<T>
 
     /// <summary>
     /// Joins two datasets on equal keys, and pairs each item of this dataset that has no match with null, or with the default of a value
-    /// type. The results are sorted by key. For any one key, the items of the other dataset must fit in a silo's memory.
+    /// type. For any one key, the items of the other dataset must fit in a silo's memory.
     /// </summary>
     public Dataset<TResult> LeftJoin<TOther, TKey, TResult>(
         Dataset<TOther> other, Func<T, TKey> keySelector, Func<TOther, TKey> otherKeySelector, Func<T, TOther?, TResult> resultSelector)

@@ -114,7 +114,12 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
             _reader.Load(BytesOf(pair));
         }
 
-        return codec.Read(_reader);
+        var value = codec.Read(_reader);
+        if (value is not decimal number || _reader.IsAtEnd)
+            return value;
+
+        var scale = _reader.ReadByte();
+        return (TValue)(object)Decimals.Of(Decimals.Scaled(number, scale), scale, keepPlaces: true);
     }
 
     public T Pick<TValue>(Func<T, TValue>? selector, PickKind kind)

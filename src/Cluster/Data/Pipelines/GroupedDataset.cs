@@ -17,7 +17,7 @@ public sealed class GroupedDataset<TKey, T>
     }
 
     /// <summary>
-    /// Projects each group to one item, in key order:
+    /// Projects each group to one item, in key order or, after a sort, in the order of the groups' first items:
     /// <c>g =&gt; new { g.Key, Sales = g.Count(), Revenue = g.Sum(sale =&gt; sale.Price) }</c>. The selector is also called for individual
     /// items, so it should have no side effects.
     /// </summary>

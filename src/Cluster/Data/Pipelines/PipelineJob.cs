@@ -61,11 +61,6 @@ internal static class PipelineJob
         var counted = WordCount(node);
         var writer = new PlanWriter { IgnoresKinds = true };
         var plan = writer.Write(counted ?? node) with { Format = format, CountsWords = counted is not null };
-
-        // Methods that return items have no place for warnings.
-        if (writer.Warning is not null && format is null or ItemFormats.Pages)
-            Console.Error.WriteLine($"warning: {writer.Warning}");
-
         return ShipAndRunAsync();
 
         async Task<JobResult> ShipAndRunAsync()
@@ -85,7 +80,7 @@ internal static class PipelineJob
                 if (counted is null && format is null or ItemFormats.Pages)
                     UnreturnedWarnings.Write(queries.Warnings.Concat(result.Warnings));
 
-                string?[] warnings = [.. queries.Warnings, .. result.Warnings, writer.Warning, columns?.Warning];
+                string?[] warnings = [.. queries.Warnings, .. result.Warnings, columns?.Warning];
                 return result with { Warnings = warnings.OfType<string>().ToArray() };
             }
             catch (JobFailedException e)

@@ -325,12 +325,12 @@ internal sealed class StreamMember(
     private Entered Enter()
     {
         lock (_turnstile)
-            return new(_gate.EnterScope());
+            return new(_gate.EnterScope(), new CultureScope(code.Culture));
     }
 
-    private ref struct Entered(Lock.Scope scope)
+    private ref struct Entered(Lock.Scope scope, CultureScope culture)
     {
-        private readonly InvariantScope _culture = new();
+        private readonly CultureScope _culture = culture;
         private Lock.Scope _scope = scope;
 
         public void Dispose()

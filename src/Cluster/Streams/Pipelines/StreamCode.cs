@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
@@ -40,6 +41,9 @@ internal sealed class StreamCode
         Timelines = new Timelines(this, _nodes);
     }
 
+    /// <summary>The culture under which the user's code runs.</summary>
+    public CultureInfo Culture { get; private init; } = CultureInfo.InvariantCulture;
+
     public IReadOnlyList<IEventNode> Sources { get; }
 
     public IEnumerable<ICallNode> Calls => _gatherings.OfType<ICallNode>();
@@ -72,16 +76,12 @@ internal sealed class StreamCode
 
     /// <summary>Serializes a pipeline, and lists the assemblies that contain its functions.</summary>
     /// <exception cref="ArgumentException">A captured value or an event cannot be serialized, or changes would be lost.</exception>
-    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies) =>
-        Write(outputs, out assemblies, out _);
-
-    /// <inheritdoc cref="Write(IEnumerable{Node}, out IReadOnlyList{Assembly})"/>
-    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies, out string? warning)
+    public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         var root = ILiveRowsNode.ShareSources(new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], [])));
         var writer = new PlanWriter(StreamNames.All);
         var plan = writer.Write(root);
-        (assemblies, warning) = (writer.Assemblies, writer.Warning);
+        assemblies = writer.Assemblies;
         try
         {
             // The silos connect the operators in the same way, and need the same codecs.
@@ -100,7 +100,7 @@ internal sealed class StreamCode
     }
 
     public static StreamCode Read(PipelinePlan plan, IReadOnlyList<Assembly> assemblies, StreamPlan? slots = null) =>
-        new(new PlanReader(assemblies, StreamNames.All, joinsEqual: true).Read(plan.Root), slots);
+        new(new PlanReader(assemblies, StreamNames.All, joinsEqual: true).Read(plan.Root), slots) { Culture = plan.CreateCulture() };
 
     /// <summary>The operator that a task runs. Task 0 has none.</summary>
     public IGatheringNode NodeOf(int task) => _gatherings[task - 1];

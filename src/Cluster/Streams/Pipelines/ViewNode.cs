@@ -50,6 +50,7 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
 
     public ViewRows Read(StreamCode code, IEnumerable<(int Task, byte[] Pairs)> states)
     {
+        using var culture = new CultureScope(code.Culture);
         var lines = new RowWriter();
         try
         {

@@ -1,3 +1,5 @@
+using Cluster.Data.Pipelines;
+
 namespace Cluster.Streams.Protocol;
 
 /// <summary>The definition of a stream.</summary>
@@ -42,6 +44,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     /// <summary>The length of an epoch while the stream keeps up with its sources, or null for the default.</summary>
     [Id(30)]
     public TimeSpan? Interval { get; init; }
+
+    /// <summary>The culture of the program that first started the stream. Null for the invariant one, as in all streams of 0.5.0.</summary>
+    [Id(31)]
+    public PlanCulture? Culture { get; init; }
 
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;

@@ -153,6 +153,11 @@ internal static class Constructs
         new("", "",
             ".GroupBy(x => x.Length).Select(g => string.Concat(g.Aggregate(new List<string>(), (l, x) => { l.Add(x); return l; })))"),
 
+        // The order of a sort.
+        new("", "", Numbers + ".OrderByDescending(n => n).Select(n => n % 4).Distinct().Take(3)"),
+        new("", "", Numbers + ".OrderByDescending(n => n).DistinctBy(n => n % 7).GroupBy(n => n % 3).Select(g => (g.Key, g.First()))"),
+        new("", "", Numbers + ".OrderByDescending(n => n).GroupBy(n => n % 4).Select(g => new Version(g.Key, 0)).Select(v => v.Major)"),
+
         // Cultures.
         new("", """var german = new CultureInfo("de-DE");""", """.Select(x => decimal.Parse(x + ",5", german))"""),
         new("static CultureInfo Own = CultureInfo.InvariantCulture;", """Own = new("de-DE");""",

@@ -1,11 +1,9 @@
 using System.Globalization;
+using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
-using Cluster.Silo;
-using Cluster.Silo.Compute;
 using Cluster.Streams;
 using Microsoft.CodeAnalysis;
-using Microsoft.Extensions.Options;
 
 namespace Cluster.Tests.Data;
 
@@ -130,53 +128,61 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 
     [LongTheory]
-    [InlineData("de-DE", "decimal.Parse DateTime.Parse interpolated DateTime.ToString")]
-    [InlineData("tr-TR", "decimal.Parse DateTime.Parse interpolated DateTime.ToString string.ToUpper")]
-    [InlineData("en-US", "DateTime.ToString")]
-    public void Function_ThatDependsOnTheProgramsCulture_GetsAWarning(string culture, string expected)
+    [InlineData("de-DE", false)]
+    [InlineData("tr-TR", false)]
+    [InlineData("ru-RU", false)]
+    [InlineData("th-TH", false)]
+    [InlineData("en-US", true)]
+    [InlineData("", true)]
+    public async Task Functions_InEveryStage_HaveTheProgramsCulture(string name, bool isEdited)
     {
-        CultureInfo.CurrentCulture = new(culture);
-        using var program = new UserProgram("""
-            record Sum(double Total);
-            public static class Functions
-            {
-                public static Func<string, object>[] All() =>
-                [
-                    x => decimal.Parse(x), x => DateTime.Parse(x), x => $"{x.Length / 2.0}", x => DateTime.UnixEpoch.ToString(),
-                    x => x.ToUpper(), x => decimal.Parse(x, CultureInfo.InvariantCulture), x => int.Parse(x), x => new Sum(x.Length),
-                    x => $"{x.Length} {DateTime.UnixEpoch:yyyy-MM-dd}",
-                    x => string.Create(CultureInfo.InvariantCulture, $"{x.Length / 2.0}"),
-                ];
-            }
-            """);
-
-        var warnings = program.Call<Func<string, object>[]>("Functions", "All").Select(function =>
+        var culture = new CultureInfo(name);
+        if (isEdited)
         {
-            var writer = new PlanWriter();
-            writer.WriteFunctions(function);
-            return writer.Warning?.Replace("an interpolated", "interpolated", StringComparison.Ordinal).Split(' ')[3];
-        });
+            (culture.NumberFormat.NumberDecimalSeparator, culture.NumberFormat.NumberGroupSeparator) = (",", "'");
+            (culture.NumberFormat.NumberGroupSizes, culture.DateTimeFormat.ShortDatePattern) = ([2], "yy*MM");
+            culture.DateTimeFormat.FirstDayOfWeek = DayOfWeek.Friday;
+        }
 
-        Assert.Equal(expected.Split(' '), warnings.OfType<string>());
-    }
+        CultureInfo.CurrentCulture = culture;
+        var (expected, path) = (Local("1,5"), _folder.File("local.json"));
+        var rows = cluster.Data.ReadText(_folder.Write("amount.txt", "1,5"))
+            .GroupBy(line => (line, Mapped: Local(line))).Select(g => new Stages(g.Key.line, g.Key.Mapped, Local(g.Key.line)));
 
-#pragma warning disable CA1305 // The functions leave the culture out on purpose.
-    [LongFact]
-    public async Task Functions_UnderAnotherCulture_HaveTheInvariantOne_AndTheJobWarns()
-    {
-        CultureInfo.CurrentCulture = new("de-DE");
-        using var workers = new WorkerSet(Options.Create(new ClusterDataOptions()));
+        var result = await rows.WriteJsonAsync(path, Token);
 
-        var result = await Lines.Take(1).Select(_ => decimal.Parse("1.5")).WriteCsvAsync(_folder.File("out.csv"), Token);
-
-        Assert.Contains("your program's culture, de-DE", Assert.Single(result.Warnings));
-        Assert.Equal(1.5m, await workers.RunAsync(() => decimal.Parse("1.5"), Token));
-        Assert.Equal([1.5m], PipelineTest.Run((EventStream<string> texts) => texts.Select(x => decimal.Parse(x)), ["1.5"], 1));
+        var written = JsonSerializer.Deserialize<Dictionary<string, string>>(await File.ReadAllTextAsync(path, Token))!;
+        Assert.Equal(["1,5", expected, expected, expected], written.Values);
+        Assert.Empty(result.Warnings);
+        Assert.Equal([expected], PipelineTest.Run((EventStream<string> texts) => texts.Select(x => Local(x)), ["1,5"], 1));
         Assert.Equal(
-            [1.5m], PipelineTest.Run((EventStream<string> texts) => texts.SelectAsync(x => Task.FromResult(decimal.Parse(x))), ["1.5"], 1));
-        Assert.Equal("de-DE", CultureInfo.CurrentCulture.Name);
+            [expected], PipelineTest.Run((EventStream<string> texts) => texts.SelectAsync(x => Task.FromResult(Local(x))), ["1,5"], 1));
     }
-#pragma warning restore CA1305
+
+    /// <summary>These cultures have other minus signs, calendars, separators or letters.</summary>
+    [LongTheory]
+    [InlineData("sv-SE")]
+    [InlineData("fa-IR")]
+    [InlineData("tr-TR")]
+    public async Task Files_UnderAnyCulture_AreReadAndWrittenAlike(string name)
+    {
+        const string Csv = "Id,Amount,Rate,Day,Time,Duration\n-7,-1234.50,-0.25,2024-03-04,2024-03-04T05:06:07.5,-1.02:03:04.5000000\n";
+        var (json, parquet, csv) = (_folder.File("a.json"), _folder.File("a.parquet"), _folder.File("a.csv"));
+        var table = $"t{Guid.NewGuid():N}";
+        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+        var entries = cluster.Data.ReadCsv<Entry>(_folder.Write("in.csv", Csv));
+        await entries.WriteCsvAsync(_folder.File("invariant.csv"), Token);
+        CultureInfo.CurrentCulture = new(name);
+
+        await entries.Where(_ => true).WriteJsonAsync(json, Token);
+        await cluster.Data.ReadJson<Entry>(json).Where(_ => true).WriteCsvAsync(csv, Token);
+        await entries.Select(entry => new Dated(entry.Id, entry.Amount, entry.Day)).WriteParquetAsync(parquet, Token);
+        await cluster.Data.ReadParquet<Dated>(parquet).Where(_ => true)
+            .WriteTableAsync(table, partitionBy: ["Id", "Day"], cancellationToken: Token);
+
+        Assert.Equal(await File.ReadAllTextAsync(_folder.File("invariant.csv"), Token), await File.ReadAllTextAsync(csv, Token));
+        Assert.Equal([new Dated(-7, -1234.5m, new(2024, 3, 4))], await cluster.Data.ReadTable<Dated>(table).ToListAsync(Token));
+    }
 
     [LongFact]
     public void Stream_CountsDistinctValues_AlsoAsTheyAreRetracted_AndRefusesAggregate()
@@ -200,6 +206,19 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
 
         Assert.Contains("does not belong", StaticFields.Restore(plan with { Statics = [foreign] }, [GetType().Assembly]));
     }
+
+    private static string Local(string number) => string.Format(
+        null, "{0:N} {1:F} {1:d} {2} {3}", -1000 * decimal.Parse(number), DateTime.UnixEpoch, "i".ToUpper(),
+        DateTimeFormatInfo.CurrentInfo.FirstDayOfWeek);
+
+    private sealed record Stages(string Number, string Mapped, string Reduced)
+    {
+        public string Written => Local(Number);
+    }
+
+    private sealed record Entry(int Id, decimal Amount, double Rate, DateOnly Day, DateTime Time, TimeSpan Duration);
+
+    private sealed record Dated(int Id, decimal Amount, DateOnly Day);
 
     private sealed record Line(int Qty, int Price)
     {

@@ -23,6 +23,17 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(45_000, 9000);
 
     [Fact]
+    public async Task MinAndMax_OfDecimals_KeepTheScale()
+    {
+        var prices = Read("prices.json", [.. new[] { 4.5000m, -10.0m, 3m }.Select(price => new Row(0, 0, 0, 0, price, ""))]);
+
+        var found = await prices.GroupBy(_ => 0).Select(g => new[] { g.Min(row => row.Price), g.Max(row => row.Price!.Value) })
+            .ToListAsync(Token);
+
+        Assert.Equal("[[-10.0,4.5000]]", JsonSerializer.Serialize(found));
+    }
+
+    [Fact]
     public async Task Sources_ThatShareAFile_EachKeepTheirOrder()
     {
         var (early, late) = (cluster.Data.ReadText(_folder.Write("1.txt", "a")), cluster.Data.ReadText(_folder.Write("2.txt", "b")));
@@ -124,9 +135,17 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
         await EqualAsync(sorted.Take(25), sortedData.Take(25));
         await EqualAsync(
             others.Concat(rows).DistinctBy(row => row.Key).OrderBy(row => row.Key), otherData.Concat(data).DistinctBy(row => row.Key));
-        await EqualAsync(sorted.DistinctBy(row => row.Key).OrderBy(row => row.Key), sortedData.DistinctBy(row => row.Key));
+        await EqualAsync(sorted.DistinctBy(row => row.Key), sortedData.DistinctBy(row => row.Key));
+        await EqualAsync(sorted.GroupBy(row => row.Key).Select(g => g.Last()), sortedData.GroupBy(row => row.Key).Select(LastOf));
         await EqualAsync(
-            sorted.GroupBy(row => row.Key).OrderBy(g => g.Key).Select(g => g.Last()), sortedData.GroupBy(row => row.Key).Select(LastOf));
+            sorted.Select(row => row.Key).Union(others.Select(row => row.Count)).Take(25),
+            sortedData.Select(row => row.Key).Union(otherData.Select(row => row.Count)).Take(25));
+        await EqualAsync(
+            sorted.Join(others, row => row.Key, other => other.Key, (row, other) => (row.Id, other.Id)),
+            sortedData.Join(otherData, row => row.Key, other => other.Key, (row, other) => (row.Id, other.Id)));
+        await EqualAsync(
+            others.LeftJoin(sorted, other => other.Key, row => row.Key, (other, row) => (other.Id, row?.Id)).Take(60),
+            otherData.LeftJoin(sortedData, other => other.Key, row => row.Key, (other, row) => (other.Id, row?.Id)).Take(60));
         await EqualAsync(
             groups.Select(g => (g.First(), g.Last(), g.MinBy(row => row.Count)!, g.MaxBy(row => row.Note, StringComparer.Ordinal)!)),
             data.GroupBy(row => row.Key).Select(g => (g.First(), g.Last(), g.MinBy(row => row.Count), g.MaxBy(row => row.Note))));

@@ -7,9 +7,6 @@ internal sealed class FunctionChecks
 {
     public OrderedDictionary<FieldInfo, PlanStatic> Statics { get; } = [];
 
-    /// <summary>The first call that depends on the program's culture, or null.</summary>
-    public string? Warning { get; private set; }
-
     /// <summary>Checks the functions of one operator, and the types of its items.</summary>
     /// <param name="functions">The functions.</param>
     /// <param name="types">The types.</param>
@@ -39,7 +36,6 @@ internal sealed class FunctionChecks
                 + "the function, and keep a cache in a static ConcurrentDictionary with GetOrAdd.");
         }
 
-        Warning ??= uses.Methods.Select(method => Cultures.WarningOf(method.Key, method.Value)).FirstOrDefault(found => found is not null);
         foreach (var aggregate in uses.Methods.Values.SelectMany(steps => steps).Select(step => step.Operand).OfType<MethodInfo>()
             .Where(called => GroupCalls.IsGroup(called.DeclaringType)))
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -19,7 +20,14 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PlanStatic>? Statics { get; init; }
 
+    /// <summary>The culture of the functions, or null for the invariant one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PlanCulture? Culture { get; init; }
+
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
+    /// <inheritdoc cref="PlanCulture.Create" path="/exception"/>
+    public CultureInfo CreateCulture() => Culture?.Create() ?? CultureInfo.InvariantCulture;
 
     public string Write() => JsonSerializer.Serialize(this, Compact);
 

@@ -18,9 +18,6 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>Whether the plan compares times without their kinds. Streams do not, because their stored keys include the kind.</summary>
     public bool IgnoresKinds { get; init; }
 
-    /// <inheritdoc cref="FunctionChecks.Warning"/>
-    public string? Warning => _checks.Warning;
-
     /// <exception cref="ArgumentException">A function changes a variable, or captures a value that cannot be sent.</exception>
     public PipelinePlan Write(Node root) => PlanOf(WriteNode(root));
 
@@ -38,6 +35,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         return new([.. _assemblies.Select(each => new PlanAssembly(each.GetName().Name!, each.ManifestModule.ModuleVersionId))], root)
         {
             Statics = statics.Count > 0 ? statics : null,
+            Culture = _assemblies.Count > 0 ? PlanCulture.OfProgram() : null,
         };
     }
 

@@ -72,7 +72,6 @@ internal static class StaticFields
     /// <summary>Sets the fields that differ on this silo. Returns why one cannot be set, or null.</summary>
     public static string? Restore(PipelinePlan plan, IReadOnlyList<Assembly> assemblies)
     {
-        using var culture = new InvariantScope();
         var (reader, refusal) = (new PlanReader(assemblies), (string?)null);
         foreach (var wanted in plan.Statics ?? [])
         {

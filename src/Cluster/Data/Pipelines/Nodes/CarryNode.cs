@@ -15,7 +15,8 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
     /// <summary>Excludes the item, because a retried task may compute a different one that must reach the same partition.</summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => Flow.LengthOfPosition(key);
 
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Carrying(flow, output, Limit));
+    public override void Feed(Flow flow, MapOutput output) => flow.Connect(
+        Input<T>(), IsWhole && Input<T>().IsScattered ? new Choosing(flow, new(output, (int)Limit)) : new Carrying(flow, output, Limit));
 
     public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Arriving(flow, Limit, next);
 
@@ -41,6 +42,26 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
             _rows.Write(Key, item);
             Emit();
         }
+    }
+
+    /// <summary>Finds the first of items that come in any order.</summary>
+    private sealed class Choosing(Flow flow, FirstPairs first) : Receiver<T>
+    {
+        private readonly Codec<T> _rows = flow.Rows.Get<T>();
+        private readonly RowWriter _key = new();
+
+        public override void Take(T item)
+        {
+            _key.Length = 0;
+            flow.WritePosition(_key);
+            if (!first.Excludes(_key.Written))
+            {
+                _rows.Write(_key, item);
+                first.Add(_key.Written);
+            }
+        }
+
+        public override void Complete() => first.Flush();
     }
 
     private sealed class Arriving(Flow flow, long limit, Receiver<T> next) : PairReceiver

@@ -79,6 +79,8 @@ internal sealed class DistinctNode<T>(NodeParts parts) : ItemKeyNode<T, T>(parts
 /// <summary>Makes each item a key.</summary>
 internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts)
 {
+    public override bool IsSorted => false;
+
     public override Type KeyType => typeof(T);
 
     public override void Feed(Flow flow, MapOutput output) =>

@@ -4,18 +4,22 @@ namespace Cluster.Data.Pipelines;
 
 /// <summary>
 /// <see cref="Dataset{T}.DistinctBy"/>. A pair holds the key, the item's position, the item and the key's length, so the first item of a
-/// key arrives first.
+/// key arrives first. Without a function, it is <see cref="Dataset{T}.Distinct"/> after a sort, and each item is its own key.
 /// </summary>
 internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 {
     public override Type KeyType => typeof(TKey);
 
+    public override bool IsScattered => FollowsSort;
+
+    private Func<T, TKey> Selector => (Func<T, TKey>)(Parts.Functions is [var selector] ? selector : (T item) => item);
+
     public override void Feed(Flow flow, MapOutput output) =>
-        flow.Connect(Input<T>(), new Offering(flow, output, Compared<TKey>(flow), (Func<T, TKey>)Parts.Functions[0]));
+        flow.Connect(Input<T>(), new Offering(flow, output, Compared<TKey>(flow), Selector));
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Choosing(flow, next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Choosing(flow, FollowsSort, next);
 
     private sealed class Offering(Flow flow, MapOutput output, Codec<TKey> keys, Func<T, TKey> selector) : PairEmitter<T>(output)
     {
@@ -36,7 +40,7 @@ internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T
         public override void Complete() => _first.Flush();
     }
 
-    private sealed class Choosing(Flow flow, Receiver<T> next) : PairReceiver
+    private sealed class Choosing(Flow flow, bool keepsOrder, Receiver<T> next) : PairReceiver
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowReader _row = new();
@@ -50,8 +54,9 @@ internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T
 
             (_key ??= new RowWriter()).Length = 0;
             _key.Write(key[..length]);
-            flow.Begin(key[..length]);
-            _row.Load(key[(length + Flow.LengthOfPosition(key[length..]))..]);
+            var item = length + Flow.LengthOfPosition(key[length..]);
+            flow.Begin(keepsOrder ? key[length..item] : key[..length]);
+            _row.Load(key[item..]);
             next.Take(_rows.Read(_row));
         }
 

@@ -16,6 +16,8 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override Type KeyType => typeof(TKey);
 
+    public override bool IsScattered => FollowsSort;
+
     public override void Feed(Flow flow, MapOutput output)
     {
         // Lets the dry run refuse items that cannot be sent.
@@ -26,7 +28,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             Input<T>(),
             new Grouping(
                 flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? flow.Keys.Get<TKey>() : null,
-                (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+                (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1], FollowsSort ? new(output) : null));
     }
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
@@ -45,7 +47,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     private sealed class Grouping(
         Flow flow, MapOutput output, CallHashes hashes, Codec<TKey> keys, Codec<TKey>? withKinds, Func<T, TKey> keySelector,
-        Func<Group<TKey, T>, TResult> resultSelector)
+        Func<Group<TKey, T>, TResult> resultSelector, LeastPairs? firstPositions)
         : PairEmitter<T>(output)
     {
         private readonly ItemAggregates<T> _aggregates = new(flow, output, hashes);
@@ -58,6 +60,9 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             if (withKinds is not null)
                 EmitKinds(withKinds, key, _aggregates.Key.Written);
 
+            if (firstPositions is not null)
+                OfferPosition(firstPositions, _aggregates.Key.Written);
+
             _aggregates.Begin(item);
             var mayDiffer = !TrySelect(key) || hashes.AreNeeded;
             if (mayDiffer && _aggregates.TryBeginAgain())
@@ -66,7 +71,21 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             _aggregates.End(listsCalls: mayDiffer);
         }
 
-        public override void Complete() => _aggregates.Flush();
+        public override void Complete()
+        {
+            _aggregates.Flush();
+            firstPositions?.Flush();
+        }
+
+        private void OfferPosition(LeastPairs first, ReadOnlySpan<byte> group)
+        {
+            Key.Length = 0;
+            Key.Write(group);
+            flow.WritePosition(Key);
+            Key.WriteWord((uint)group.Length, sizeof(int));
+            Key.Write((byte)AggregateKind.Position);
+            first.Add(Key.Written, group.Length);
+        }
 
         private void EmitKinds(Codec<TKey> codec, TKey key, ReadOnlySpan<byte> compared)
         {
@@ -104,6 +123,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
         private readonly RowReader _reader = new();
         private readonly RowWriter _current = new();
         private TKey _key = default!;
+        private byte[]? _position;
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
@@ -123,7 +143,11 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
                 return;
             }
 
-            _aggregates.Add(key[length..^ItemAggregates<T>.TailBytes], value, (AggregateKind)key[^1]);
+            var aggregate = key[length..^ItemAggregates<T>.TailBytes];
+            if ((AggregateKind)key[^1] == AggregateKind.Position)
+                _position ??= aggregate.ToArray();
+            else
+                _aggregates.Add(aggregate, value, (AggregateKind)key[^1]);
         }
 
         public override void Complete()
@@ -136,12 +160,12 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
         {
             if (_current.Length > 0 && _aggregates.Begin() && TrySelect(out var result))
             {
-                flow.Begin(_current.Written);
+                flow.Begin(_position is null ? _current.Written : _position);
                 next.Take(result);
             }
 
             _aggregates.Clear();
-            _current.Length = 0;
+            (_current.Length, _position) = (0, null);
         }
 
         private bool TrySelect(out TResult result)

@@ -10,6 +10,8 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
 {
     public override Type KeyType => typeof(TKey);
 
+    public override bool IsScattered => FollowsSort;
+
     /// <summary>Whether an item of the right side that has no match is paired with the default value.</summary>
     protected virtual bool IsOuter => false;
 
@@ -25,7 +27,8 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Matching(flow, Parts, Selector, IsOuter, next);
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) =>
+        new Matching(flow, Parts, Selector, IsOuter, FollowsSort ? new(flow, IsOuter) : null, next);
 
     private sealed class Side<TItem>(
         Flow flow, NodeParts parts, MapOutput output, Codec<TKey> keys, Func<TItem, TKey> selector, byte side, bool keepsNull)
@@ -51,8 +54,8 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
         }
     }
 
-    private sealed class Matching(Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next)
-        : PairReceiver
+    private sealed class Matching(
+        Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, JoinOrder? order, Receiver<T> next) : PairReceiver
     {
         private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>(parts.LayoutOf(StoredType.Left));
         private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>(parts.LayoutOf(StoredType.Right));
@@ -66,6 +69,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             if (!key[..length].SequenceEqual(_key.Written))
             {
                 _left.Clear();
+                order?.Clear();
                 _key.Length = 0;
                 _key.Write(key[..length]);
                 flow.Begin(key[..length]);
@@ -81,7 +85,9 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             }
 
             var item = key[(length + 1)..];
-            _row.Load(item[Flow.LengthOfPosition(item)..]);
+            var position = Flow.LengthOfPosition(item);
+            order?.Add(isLeft, item[..position]);
+            _row.Load(item[position..]);
             if (isLeft)
             {
                 // In a stream, equal items can share a position. They fold into one pair whose value is their count.
@@ -92,6 +98,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             var right = _rights.Read(_row);
             foreach (var left in Enumerable.Repeat(_left, (int)value).SelectMany(lefts => lefts))
             {
+                order?.BeginMatch();
                 T result;
                 try
                 {
@@ -108,6 +115,34 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
         }
 
         public override void Complete() => next.Complete();
+    }
+}
+
+/// <summary>Gives the results of a join the order of LINQ: by the position of the outer item, and then by that of the inner one.</summary>
+internal sealed class JoinOrder(Flow flow, bool isRightOuter)
+{
+    private readonly List<byte[]> _lefts = [];
+    private byte[] _right = [];
+    private int _match;
+
+    /// <summary>Call it for each new key.</summary>
+    public void Clear() => _lefts.Clear();
+
+    public void Add(bool isLeft, ReadOnlySpan<byte> position)
+    {
+        if (isLeft)
+            _lefts.Add(position.ToArray());
+        else if (isRightOuter)
+            flow.Begin(position);
+        else
+            (_right, _match) = (position.ToArray(), 0);
+    }
+
+    /// <summary>Call it before each match of the last right item. The matches of an outer item come in order by themselves.</summary>
+    public void BeginMatch()
+    {
+        if (!isRightOuter)
+            flow.Begin([.. _lefts[_match++], .. _right]);
     }
 }
 

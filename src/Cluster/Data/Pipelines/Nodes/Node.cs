@@ -35,6 +35,12 @@ internal abstract class Node(NodeParts parts)
     /// </summary>
     public bool IsMapped => !IsGathering && Parts.Inputs.All(input => input.IsMapped);
 
+    /// <summary>Whether the order of the items comes from a sort. The operators that follow must keep it, as those of LINQ do.</summary>
+    public virtual bool IsSorted => FollowsSort;
+
+    /// <summary>Whether the items come in another order than that of their positions. A later shuffle restores it.</summary>
+    public virtual bool IsScattered => !IsGathering && Parts.Inputs.Any(input => input.IsScattered);
+
     /// <summary>The type of the keys that the operator compares, or null.</summary>
     public virtual Type? KeyType => null;
 
@@ -43,6 +49,9 @@ internal abstract class Node(NodeParts parts)
 
     /// <summary>Whether the operator's function is meant to have side effects.</summary>
     public virtual bool IsCall => false;
+
+    /// <summary>Whether an input <see cref="IsSorted"/>.</summary>
+    protected bool FollowsSort { get; } = parts.Inputs.Any(input => input.IsSorted);
 
     /// <summary>The same operator over other inputs.</summary>
     public Node With(IReadOnlyList<Node> inputs) => (Node)Activator.CreateInstance(GetType(), Parts with { Inputs = inputs })!;

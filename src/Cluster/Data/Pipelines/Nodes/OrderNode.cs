@@ -28,6 +28,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     /// <summary>Excludes the item, because a retried task may compute a different one that must reach the same partition.</summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
+    public override bool IsSorted => true;
+
     public override Type KeyType => typeof(TKey);
 
     public override IEnumerable<Type> SortedTypes => Parts.Functions.Select(selector => selector.Method.ReturnType);
@@ -54,11 +56,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 
     private sealed class Sorting(Flow flow, MapOutput output, SortKey<T>[] keys, OrderSettings settings) : PairEmitter<T>(output)
     {
-        private static readonly Comparer<byte[]> LastFirst = Comparer<byte[]>.Create(
-            (left, right) => right.AsSpan().SequenceCompareTo(left));
-        private readonly MapOutput _output = output;
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
-        private readonly PriorityQueue<byte[], byte[]>? _first = settings.Limit is null ? null : new(LastFirst);
+        private readonly FirstPairs? _first = settings.Limit is { } limit ? new(output, limit) : null;
 
         public override void Take(T item)
         {
@@ -67,33 +66,19 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
                 key.Write(Key, item);
 
             flow.WritePosition(Key);
-            if (_first is not null && _first.Count == settings.Limit
-                && (_first.Count == 0 || Key.Written.SequenceCompareTo(_first.Peek()) > 0))
-            {
+            if (_first is not null && _first.Excludes(Key.Written))
                 return;
-            }
 
             var length = Key.Length;
             _rows.Write(Key, item);
             Key.WriteWord((uint)length, sizeof(int));
             if (_first is null)
-            {
                 Emit();
-                return;
-            }
-
-            var pair = Key.Written.ToArray();
-            if (_first.Count == settings.Limit)
-                _first.EnqueueDequeue(pair, pair);
             else
-                _first.Enqueue(pair, pair);
+                _first.Add(Key.Written);
         }
 
-        public override void Complete()
-        {
-            while (_first is not null && _first.TryDequeue(out var pair, out _))
-                _output.Emit(pair, 1);
-        }
+        public override void Complete() => _first?.Flush();
     }
 
     private sealed class Sorted(Flow flow, Receiver<T> next, long limit) : PairReceiver

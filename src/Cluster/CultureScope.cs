@@ -2,12 +2,14 @@ using System.Globalization;
 
 namespace Cluster;
 
-/// <summary>Makes the invariant culture the current one until it is disposed, also in the tasks that start meanwhile.</summary>
-internal readonly struct InvariantScope : IDisposable
+/// <summary>
+/// Makes a culture the current one until it is disposed, also in the tasks that start meanwhile. The language of messages is invariant.
+/// </summary>
+internal readonly struct CultureScope : IDisposable
 {
     private readonly (CultureInfo Formats, CultureInfo Texts) _before = (CultureInfo.CurrentCulture, CultureInfo.CurrentUICulture);
 
-    public InvariantScope() => Set(CultureInfo.InvariantCulture, CultureInfo.InvariantCulture);
+    public CultureScope(CultureInfo culture) => Set(culture, CultureInfo.InvariantCulture);
 
     public void Dispose() => Set(_before.Formats, _before.Texts);
 
