@@ -21,6 +21,14 @@ internal enum ValueKind
     Text,
 }
 
+/// <summary>What the values of a text column are if all have hours and minutes.</summary>
+internal enum ClockKind
+{
+    None,
+    TimeOfDay,
+    Duration,
+}
+
 /// <summary>The type and text format of a CSV column.</summary>
 internal sealed record ColumnForm(ValueKind Kind)
 {
@@ -38,6 +46,15 @@ internal sealed record ColumnForm(ValueKind Kind)
 
     /// <summary>Whether any time has an offset from UTC.</summary>
     public bool HasOffset { get; init; }
+
+    /// <summary>Whether <see cref="PlainValues"/> reads all values of a text column as times or as durations.</summary>
+    public ClockKind Clock { get; init; }
+
+    /// <summary>Whether any time is finer than microseconds.</summary>
+    public bool HasNanoseconds { get; init; }
+
+    /// <summary>The decimal type that keeps all numbers, if a double would lose digits of one; otherwise null.</summary>
+    public (int Precision, int Scale)? Digits { get; init; }
 
     /// <summary>Whether all values are in invariant form and missing ones are empty, so that <see cref="ToPlain"/> is not needed.</summary>
     public bool IsPlain { get; init; } = true;
@@ -69,11 +86,14 @@ internal sealed record ColumnForm(ValueKind Kind)
             };
             var values = column.Numbers + column.Dates + column.Booleans + column.Texts;
             var isPlain = !column.Seen.HasFlag(Traits.NotPlain);
-            return values == 0 ? form with { Kind = ValueKind.Empty }
+            return column.Fault is { } fault ? form with { Doubt = fault }
+                : values == 0 ? form with { Kind = ValueKind.Empty }
                 : values == column.Numbers ? form.OfNumbers(column, separator, allowsComma)
                 : values == column.Dates ? form.OfDates(column)
                 : values == column.Booleans ? form with { Kind = ValueKind.Boolean, IsPlain = isPlain }
-                : column.Numbers * 2 > values && !IsCode(column) ? form.With(DoubtKind.StrayText, column.NoNumber!)
+                : values == column.Times ? form with { Clock = ClockKind.TimeOfDay }
+                : values == column.Durations ? form with { Clock = ClockKind.Duration }
+                : column.Numbers * 2 > values && !column.HasCodes ? form.With(DoubtKind.StrayText, column.NoNumber!)
                 : column.Dates * 2 > values ? form.With(DoubtKind.StrayText, column.NoDate!)
                 : form;
         }
@@ -150,6 +170,8 @@ internal sealed record ColumnForm(ValueKind Kind)
         var needsRewriting = comma && (column.UnclearPoint ?? column.OnlyComma) is not null;
         var isPlain = !column.Seen.HasFlag(Traits.NotPlain) && !needsRewriting;
         var form = this with { Kind = kind, IsPlain = isPlain || kind == ValueKind.Id };
+        if (kind == ValueKind.Number && (column.Seen & (Traits.ManyDigits | Traits.Floating)) == Traits.ManyDigits)
+            form = form with { Digits = (column.WholeDigits + column.FractionDigits, column.FractionDigits) };
         if (DecimalComma is not null)
             return form;
 
@@ -175,6 +197,7 @@ internal sealed record ColumnForm(ValueKind Kind)
             IsPlain = !column.Seen.HasFlag(Traits.NotPlain),
             HasTime = column.Seen.HasFlag(Traits.Time),
             HasOffset = column.Seen.HasFlag(Traits.Offset),
+            HasNanoseconds = column.Seen.HasFlag(Traits.Nanoseconds),
         };
         return DayFirst is null && column.UnclearDate is { } unclear ? form.With(DoubtKind.DateOrder, unclear) : form;
     }

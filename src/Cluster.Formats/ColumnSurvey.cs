@@ -1,17 +1,21 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Cluster.Formats;
 
 /// <summary>Collects evidence about a column's type and format, for <see cref="ColumnForm.Decide"/>.</summary>
-internal sealed class ColumnSurvey
+internal sealed partial class ColumnSurvey
 {
     /// <summary>The maximum length of a number or date, in bytes.</summary>
     public const int MaxValueLength = 128;
 
     /// <summary>A double represents every integer with this many digits exactly.</summary>
     private const int SafeDigits = 15;
+
+    /// <summary>Programs print a double with up to this many digits.</summary>
+    private const int PrintedDigits = 17;
 
     private const int PhoneDigits = 8;
 
@@ -49,6 +53,15 @@ internal sealed class ColumnSurvey
         /// <summary>A date that is unambiguously day-first.</summary>
         DayFirst = 1 << 10,
         MonthFirst = 1 << 11,
+
+        /// <summary>A number whose digits a double does not keep.</summary>
+        ManyDigits = 1 << 12,
+
+        /// <summary>A number with an exponent, NaN or infinity, which only a floating-point type holds.</summary>
+        Floating = 1 << 13,
+
+        /// <summary>A time that is finer than microseconds.</summary>
+        Nanoseconds = 1 << 14,
     }
 
     public Traits Seen { get; private set; }
@@ -64,11 +77,33 @@ internal sealed class ColumnSurvey
 
     public long Texts { get; private set; }
 
+    /// <summary>How many of the texts are times of day.</summary>
+    public long Times { get; private set; }
+
+    /// <summary>How many of the texts are hours, minutes and seconds, with any number of hours.</summary>
+    public long Durations { get; private set; }
+
+    /// <summary>How many of the texts are codes of letters and digits.</summary>
+    public long Codes { get; private set; }
+
+    /// <summary>Whether the numbers are codes like the texts, as house and invoice numbers are. Fewer texts may be typing errors.</summary>
+    public bool HasCodes => Seen.HasFlag(Traits.Code)
+        || (!Seen.HasFlag(Traits.FractionByPoint) && Codes * 2 > Texts && Codes * 100 >= Numbers);
+
     /// <summary>Whether all numbers have the same count of digits, two or more, as postal codes and account numbers do.</summary>
     public bool HasFixedWidth => int.IsPow2(_widths) && _widths >= 1 << 2;
 
     /// <summary>The percent or currency sign of the numbers, or zero.</summary>
     public char Unit => _unit.Sign;
+
+    /// <summary>The most digits that a number has before its decimal sign.</summary>
+    public int WholeDigits { get => Math.Max(field, int.Log2(_widths)); private set; }
+
+    /// <summary>The most digits that a number has after its decimal sign.</summary>
+    public int FractionDigits { get; private set; }
+
+    /// <summary>The first broken cell or cut-off row.</summary>
+    public Doubt? Fault { get; private set; }
 
     /// <summary>The first field that is not a number.</summary>
     public Example? NoNumber { get; private set; }
@@ -117,6 +152,19 @@ internal sealed class ColumnSurvey
             SeeOther(field, line);
     }
 
+    /// <summary>Adds a text cell of a workbook. If it would be written otherwise as a number, as 1.10 would, it stays text.</summary>
+    public void SeeTextCell(ReadOnlySpan<byte> field, long line)
+    {
+        See(field, line);
+        var isPlainNumber = double.TryParse(field, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            && double.IsFinite(number);
+        if (isPlainNumber && !Ascii.Equals(field, number.ToString(CultureInfo.InvariantCulture)))
+            Seen |= Traits.Code;
+    }
+
+    /// <summary>Notes that a row ends before this column.</summary>
+    public void SeeCutOff(long line) => Fault ??= new Doubt(DoubtKind.CutOff, line, "");
+
     /// <summary>The survey of a column whose file gives its type, as Parquet does.</summary>
     /// <param name="kind">The kind of values.</param>
     /// <param name="values">How many values there are.</param>
@@ -142,11 +190,17 @@ internal sealed class ColumnSurvey
     {
         Seen |= other.Seen;
         _widths |= other._widths;
+        WholeDigits = Math.Max(WholeDigits, other.WholeDigits);
+        FractionDigits = Math.Max(FractionDigits, other.FractionDigits);
+        Fault = Fault is null || other.Fault?.Line < Fault.Line ? other.Fault : Fault;
         Missing += other.Missing;
         Numbers += other.Numbers;
         Dates += other.Dates;
         Booleans += other.Booleans;
         Texts += other.Texts;
+        Times += other.Times;
+        Durations += other.Durations;
+        Codes += other.Codes;
         NoNumber = First(NoNumber, other.NoNumber);
         NoDate = First(NoDate, other.NoDate);
         OnlyPoint = First(OnlyPoint, other.OnlyPoint);
@@ -166,6 +220,14 @@ internal sealed class ColumnSurvey
 
     private static Example At(ReadOnlySpan<byte> field, long line) =>
         new(line, Encoding.UTF8.GetString(field[..Math.Min(field.Length, MaxValueLength)]));
+
+    // Most numbers of 16 or 17 digits are doubles that a program printed. Amounts of that length have few decimals.
+    private static bool HasManyDigits(ReadOnlySpan<byte> number, int whole)
+    {
+        var significant = number.Trim("0."u8);
+        var count = significant.Length - significant.Count((byte)'.');
+        return count > (whole >= SafeDigits - 2 ? SafeDigits : PrintedDigits);
+    }
 
     // Fast path: most fields look like -12.5 and can be classified without parsing.
     private bool SeeShortNumber(ReadOnlySpan<byte> field, long line)
@@ -190,6 +252,9 @@ internal sealed class ColumnSurvey
         if (point >= 0)
         {
             Seen |= Traits.FractionByPoint;
+            FractionDigits = Math.Max(FractionDigits, digits.Length - point - 1);
+            if (digits.Length > SafeDigits + 1 && HasManyDigits(digits, whole))
+                Seen |= Traits.ManyDigits;
             if (whole <= 3 && digits.Length == whole + 4 && digits[0] != '0')
                 UnclearPoint ??= At(field, line);
             else
@@ -209,14 +274,14 @@ internal sealed class ColumnSurvey
         if (MissingValues.Contains(field))
         {
             Missing++;
-            Seen |= isNotFinite ? Traits.FractionByPoint | Traits.FractionByComma : Traits.NotPlain;
+            Seen |= isNotFinite ? Traits.FractionByPoint | Traits.FractionByComma | Traits.Floating : Traits.NotPlain;
             return;
         }
 
         if (isNotFinite)
         {
             Numbers++;
-            Seen |= Traits.FractionByPoint | Traits.FractionByComma;
+            Seen |= Traits.FractionByPoint | Traits.FractionByComma | Traits.Floating;
             NoDate ??= At(field, line);
             return;
         }
@@ -234,11 +299,32 @@ internal sealed class ColumnSurvey
         if (hasDigit && !char.IsLetter(text[0]) && SeeNumber(text, field, line))
             return;
         NoNumber ??= At(field, line);
+        if (hasDigit)
+            SeeText(text);
+        else if (BrokenCells.Contains(field))
+            Fault ??= new Doubt(DoubtKind.BrokenCell, line, Encoding.UTF8.GetString(field));
         if (Ascii.EqualsIgnoreCase(field, "true"u8) || Ascii.EqualsIgnoreCase(field, "false"u8))
             Booleans++;
         else
             Texts++;
     }
+
+    // Ratios and scores have colons too: 16:9, 25:23.
+    private void SeeText(ReadOnlySpan<char> text)
+    {
+        var hasMinutes = text is [>= '0' and <= '9' or '-', ..]
+            && text[Math.Max(text.IndexOf(':'), 0)..] is [':', _, >= '0' and <= '9', ..];
+        if (hasMinutes && PlainValues.TimeOfDay(text) is not null)
+            Times++;
+        if (hasMinutes && text.Count(':') == 2 && PlainValues.Duration(text) is not null)
+            Durations++;
+        if (Code().IsMatch(text))
+            Codes++;
+    }
+
+    // 12a, C536379 and PC 17599, but not 5 kg, 12 EUR or "about 3".
+    [GeneratedRegex("^([0-9]+[A-Za-z]|[A-Z][-A-Z0-9./ ]*[0-9][A-Z]?)$")]
+    private static partial Regex Code();
 
     private bool SeeNumber(ReadOnlySpan<char> text, ReadOnlySpan<byte> field, long line)
     {
@@ -280,11 +366,34 @@ internal sealed class ColumnSurvey
         if (!byPoint && mark >= 0 && (unit != default || isScaled || text.Contains('.') || text[mark..] is [_, '0', _, ..]))
             Seen |= Traits.ClearComma;
 
+        SeeDigits(field, byPoint ? (byte)'.' : (byte)',', unit);
         if (size >= 1L << 53)
             Seen |= Traits.BeyondDouble;
         if (size >= long.MaxValue && !long.TryParse(text, CultureInfo.InvariantCulture, out _))
             Seen |= Traits.BeyondLong;
         return true;
+    }
+
+    private void SeeDigits(ReadOnlySpan<byte> field, byte decimalSign, char unit)
+    {
+        Span<byte> digits = stackalloc byte[MaxValueLength];
+        var (count, whole) = (0, -1);
+        foreach (var letter in field)
+        {
+            if (char.IsAsciiDigit((char)letter))
+                digits[count++] = letter;
+            else if (letter == decimalSign)
+                whole = count;
+        }
+
+        whole = whole < 0 ? count : whole;
+        WholeDigits = Math.Max(WholeDigits, whole);
+        // 1,234 may have three decimals.
+        FractionDigits = Math.Max(FractionDigits, Math.Max(count - whole, UnclearComma is null ? 0 : 3) + (unit == '%' ? 2 : 0));
+        if (field.ContainsAny((byte)'e', (byte)'E'))
+            Seen |= Traits.Floating;
+        else if (HasManyDigits(digits[..count], whole))
+            Seen |= Traits.ManyDigits;
     }
 
     private bool SeeDate(ReadOnlySpan<char> text, ReadOnlySpan<byte> field, long line)
@@ -302,6 +411,8 @@ internal sealed class ColumnSurvey
             Seen |= Traits.Time;
         if (date.Offset is not null)
             Seen |= Traits.Offset;
+        if (date.HasNanoseconds)
+            Seen |= Traits.Nanoseconds;
         if (isIso)
             return true;
 

@@ -26,15 +26,23 @@ internal static partial class CsvDetection
         var firstLine = skipped > 0 ? 2 : 1;
         var separators = (settings.Separator ?? declared) is { } given ? [given] : Encoding.ASCII.GetBytes(Separators);
         var (dialect, rows) = settings.IsEdgeList
-            ? ReadEdges(text, (candidate, syntax) => Read(text, candidate, firstLine, isCut, syntax), separators, settings, path)
-            : separators.Select(candidate => (new CsvDialect(candidate, false, []), Rows: Read(text, candidate, firstLine, isCut)))
+            ? ReadEdges(text, ReadBy, separators, settings, path)
+            : separators.Select(candidate => (new CsvDialect(candidate, false, []), Rows: ReadBy(candidate, RowSyntax.None)))
                 .MaxBy(read => Clarity(read.Rows, settings));
         if (rows.Count == 0)
-            throw new TableException($"{path} has no rows.");
+        {
+            throw new TableException(isCut
+                ? $"{path} has no row that ends within its first {SampleBytes >> 10} KiB. Check its line ends."
+                : $"{path} is empty: it has no rows.");
+        }
+
+        var mayBeAligned = settings is { ReadsAlignedNumbers: true, IsEdgeList: false } && separators.Length > 1 && Width(rows) == 1;
+        if (mayBeAligned && ReadBy((byte)' ', RowSyntax.Blanks) is var words && AreAlignedNumbers(words, rows))
+            (dialect, rows) = (new CsvDialect((byte)' ', false, []) { Syntax = RowSyntax.Blanks }, words);
 
         var width = TableWidth(rows);
         // A title above the table fills only a field or two. A header's first field may be empty.
-        var first = rows.FindIndex(row =>
+        var first = width == 0 ? -1 : rows.FindIndex(row =>
             row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
         if (first < 0)
         {
@@ -50,13 +58,28 @@ internal static partial class CsvDetection
             first--;
         }
 
+        if (first > 0 && MayNotBeTitle(rows[first - 1], rows[first..], width, settings))
+        {
+            first--;
+            if (width == 2 && settings.HasHeader is null)
+                throw UnclearHeader(rows[first], path, "a title, or the first row of the table. Remove a title, or say");
+        }
+
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
+        if (!hasHeader && settings is { HasHeader: null, IsEdgeList: false }
+            && NumberedHeader.IsPossible(rows[first].Fields[..width], data.ConvertAll(row => row.Fields)))
+        {
+            throw UnclearHeader(rows[first], path, "data, or a header of numbers. Say");
+        }
+
         // Keep a named column even if most rows end before it.
         if (hasHeader)
             width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
         else
-            first = FirstOfData(rows, first, width, path);
+            first = FirstOfData(rows, first, width);
+        if (!hasHeader || data.Count == 0)
+            ThrowIfBelowShorterHeader(rows, first, width, path);
         // An apparent title may be a lone vertex, or an edge without attributes.
         if (settings.IsEdgeList && !hasHeader)
             first = 0;
@@ -64,22 +87,33 @@ internal static partial class CsvDetection
         var names = hasHeader
             ? Names(rows[first].Fields, width)
             : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
-        var warning = first > 0 && IsDoubtfulTitle(rows[first - 1], rows[first..], width, hasHeader, settings)
-            ? $"Line {rows[first - 1].Start.Line} of {path} is skipped as a title. If it is the header or a row of data, "
-                + "give the file a header that names every column."
-            : null;
-        dialect = dialect with { HasHeader = hasHeader, Names = names, Warning = warning ?? dialect.Warning };
+        dialect = dialect with
+        {
+            HasHeader = hasHeader, Names = names, Syntax = dialect.Syntax | settings.Syntax, IsEdgeList = settings.IsEdgeList,
+        };
         return (dialect, start with { Offset = start.Offset + skipped });
+
+        List<Row> ReadBy(byte separator, RowSyntax syntax) => Read(text, separator, firstLine, isCut, syntax | settings.Syntax);
     }
 
     /// <summary>The display name of a separator.</summary>
     public static string Name(byte separator) => separator == '\t' ? "tab" : $"'{(char)separator}'";
 
+    private static TableException UnclearHeader(Row row, string path, string choice) =>
+        new($"Line {row.Start.Line} of {path} may be {choice} whether this line is the header.") { Option = ReadOption.Header };
+
+    // Phone numbers and 1 234 567 have spaces too, but neither padding nor decimal points.
+    private static bool AreAlignedNumbers(List<Row> words, List<Row> lines) =>
+        words.Count > 1 && words.TrueForAll(row => row.Fields.Length == words[0].Fields.Length && row.Fields.Length > 1)
+        && words.Skip(1).All(row => row.Fields.All(field => NumberText.IsNumber(field) || MissingValues.Contains(field)))
+        && lines.Skip(1).Select(line => line.Fields[0])
+            .Any(line => line.AsSpan().IndexOf("  "u8) >= 0 || (line.Contains((byte)'.') && !NumberText.IsNumber(line)));
+
     // Excel reads a first line such as "sep=;".
     private static (int Length, byte? Separator) DeclaredSeparator(ReadOnlySpan<byte> text) =>
         text.StartsWith("sep="u8) && text.IndexOf((byte)'\n') is var end and >= 5 ? (end + 1, text[4]) : (0, null);
 
-    private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut, RowSyntax syntax = RowSyntax.None)
+    private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut, RowSyntax syntax)
     {
         var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine, syntax: syntax) { IsLenient = true };
         var rows = new List<Row>();
@@ -127,41 +161,34 @@ internal static partial class CsvDetection
             : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First()
                 .Key;
 
-    // Without a header, an apparent title may be a row with few values, or a header that is shorter than the rows.
-    private static int FirstOfData(List<Row> rows, int first, int width, string path)
+    // Without a header, an apparent title may be a row with few values.
+    private static int FirstOfData(List<Row> rows, int first, int width)
     {
-        while (first > 0 && IsData(rows[first - 1].Fields))
+        while (first > 0 && rows[first - 1].Fields is var row && row.Length >= width && row.Any(field => NumberText.IsNumber(field)))
             first--;
+        return first;
+    }
 
-        var above = rows[..first].Find(row => row.Fields.Length < width && row.Fields.Count(field => field.Length > 0) > 1);
-        return above is null
-            ? first
-            : throw new TableException(RowFaults.Ragged(path, rows[first].Start.Line, width, above.Fields.Length)) { IsRagged = true };
-
-        bool IsData(byte[][] row) => row.Length >= width && row.Any(field => NumberText.IsNumber(field));
+    private static void ThrowIfBelowShorterHeader(List<Row> rows, int first, int width, string path)
+    {
+        if (rows[..first].Find(row => row.Fields.Length < width && row.Fields.Count(field => field.Length > 0) > 1) is { } above)
+            throw new TableException(RowFaults.Ragged(path, rows[first].Start.Line, width, above.Fields.Length)) { IsRagged = true };
     }
 
     private static bool FillsAllButLast(byte[][] row, int width) =>
         width > 2 && row.Length >= width && row[..(width - 1)].All(field => field.Length > 0 && KindOf(field) == ValueKind.Text);
 
     // "name," above "Ada,Oslo" has the same form as "Staff," above "name,city". Only a name above typed values proves a header.
-    private static bool IsDoubtfulTitle(Row title, List<Row> table, int width, bool hasHeader, CsvSettings settings) =>
+    private static bool MayNotBeTitle(Row title, List<Row> table, int width, CsvSettings settings) =>
         title.Next.Line == table[0].Start.Line && title.Fields.Length >= width && title.Fields[..(width - 1)].All(field => field.Length > 0)
-        && !(hasHeader && Enumerable.Range(0, width).Any(column => UsualKind(table[1..], column, settings) != ValueKind.Text));
-
-    // As in city,2023,2024.
-    private static bool HasYears(byte[][] row)
-    {
-        var years = row.Where(field => NumberText.IsNumber(field))
-            .Select(field => int.TryParse(field, CultureInfo.InvariantCulture, out var year) ? year : 0).ToList();
-        return years is [>= 1900 and <= 2100, _, ..] && years.Index().All(year => year.Item == years[0] + year.Index);
-    }
+        && !(HasHeader(table[0].Fields, table[1..], settings)
+            && Enumerable.Range(0, width).Any(column => UsualKind(table[1..], column, settings) != ValueKind.Text));
 
     private static bool HasHeader(byte[][] first, List<Row> data, CsvSettings settings)
     {
         if (settings.IsEdgeList && first.All(field => NumberText.IsNumber(field)))
             return false;
-        if (data.Count == 0 || (HasYears(first) && !HasYears(data[0].Fields)))
+        if (data.Count == 0 || NumberedHeader.HasYears(first, data[0].Fields))
             return true;
         var isSame = false;
         for (var column = 0; column < first.Length; column++)
@@ -184,7 +211,8 @@ internal static partial class CsvDetection
         return kinds.CountBy(kind => kind).FirstOrDefault(kind => kind.Value * 2 > kinds.Count, new(ValueKind.Text, 0)).Key;
     }
 
-    private static bool IsMissing(byte[] field, CsvSettings settings) => settings.IsMissing(field) || MissingValues.Contains(field);
+    private static bool IsMissing(byte[] field, CsvSettings settings) =>
+        settings.IsMissing(field) || MissingValues.Contains(field) || BrokenCells.Contains(field);
 
     private static ValueKind KindOf(byte[] field)
     {

@@ -8,7 +8,7 @@ namespace Cluster.Formats;
 /// <param name="Names">The names of the columns; those of a table without a header are 1, 2, 3 and so on.</param>
 internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names)
 {
-    /// <summary>A warning about a guess that may have dropped a row, or null.</summary>
+    /// <summary>A warning about a guess in an edge list, or null.</summary>
     public string? Warning { get; init; }
 
     public RowSyntax Syntax { get; init; }
@@ -18,6 +18,39 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
 
     /// <summary>The graph properties that an edge list declares, if any.</summary>
     public GraphHeader? Graph { get; init; }
+
+    /// <inheritdoc cref="CsvSettings.IsEdgeList"/>
+    public bool IsEdgeList { get; init; }
+
+    /// <summary>Whether the text was made from records, as from JSON, so that no row is a header or totals.</summary>
+    public bool HasOnlyData { get; init; }
+
+    /// <summary>The lines of the rows of totals that are known, in ascending order.</summary>
+    public long[] TotalsLines { get; init; } = [];
+
+    /// <summary>Reads the rows of data, without repeated headers and without those in <see cref="TotalsLines"/>.</summary>
+    /// <param name="text">The text, positioned at the start of a row below the header.</param>
+    /// <param name="firstLine">The line of that row.</param>
+    /// <param name="path">The file, for errors.</param>
+    /// <param name="isLenient">See <see cref="CsvTokenizer.IsLenient"/>.</param>
+    public CsvTokenizer Rows(Stream text, long firstLine, string path, bool isLenient = false)
+    {
+        var mayRepeat = HasHeader && !HasOnlyData && RepeatedHeader.CanBeTold(Names);
+
+        // The last name is compared first, because a byte-order mark may precede the first one.
+        var column = mayRepeat ? Array.FindLastIndex(Names, name => name.Length > 0) : int.MaxValue;
+        var name = column < Names.Length ? Encoding.UTF8.GetBytes(Names[column]) : [];
+        return new(text, Separator, firstLine, path, Syntax)
+        {
+            IsLenient = isLenient,
+            Skips = row => (column < row.Count && row[column].SequenceEqual(name) && IsHeader(row))
+                || (TotalsLines.Length > 0 && Array.BinarySearch(TotalsLines, row.Line) >= 0),
+        };
+    }
+
+    /// <summary>Whether a row repeats the header.</summary>
+    public bool IsHeader(CsvTokenizer row) =>
+        Names.Index().All(name => RepeatedHeader.Is(name.Index < row.Count ? row.Text(name.Index) : "", name.Item));
 }
 
 /// <summary>The user's options for a table's files. Null options are detected.</summary>
@@ -35,7 +68,7 @@ internal sealed record CsvSettings(
     // The markers of pandas, plus the question mark of the UCI repository.
     private static readonly string[] Usual =
     [
-        "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>",
+        "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>",
         "N/A", "NA", "NULL", "NaN", None, "n/a", "nan", "null", "?",
     ];
 
@@ -43,6 +76,15 @@ internal sealed record CsvSettings(
 
     /// <summary>Whether the day comes before the month in dates like 01/02/2024.</summary>
     public bool? DayFirst { get; init; }
+
+    /// <summary>Whether quotes enclose values. By default they do, unless they would swallow rows, which is refused.</summary>
+    public bool? Quoting { get; init; }
+
+    /// <summary>The syntax that <see cref="Quoting"/> asks for.</summary>
+    public RowSyntax Syntax => Quoting switch { true => RowSyntax.TrustedQuotes, false => RowSyntax.NoQuotes, null => RowSyntax.None };
+
+    /// <summary>Whether the reader takes a table of numbers that are aligned with spaces.</summary>
+    public bool ReadsAlignedNumbers { get; init; }
 
     /// <summary>The columns that hold free text, whatever they look like.</summary>
     public string[] Texts { get; init; } = [];

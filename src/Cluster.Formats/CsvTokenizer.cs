@@ -20,7 +20,10 @@ internal sealed partial class CsvTokenizer(
     /// <summary>The maximum row length, in bytes. A longer row most likely has an unclosed quote.</summary>
     public const int MaxRowLength = 16 << 20;
 
+    private const int MaxFields = 1_000_000;
     private const byte Quote = (byte)'"';
+    private readonly int _quote = (syntax & RowSyntax.NoQuotes) != 0 ? -1 : Quote;
+    private readonly bool _isCsv = (syntax & ~(RowSyntax.NoQuotes | RowSyntax.TrustedQuotes)) == 0;
     private readonly List<Field> _fields = [];
     private readonly byte[] _ends = (syntax & RowSyntax.Blanks) != 0 ? [.. " \t\n\r"u8] : [separator, (byte)'\n', (byte)'\r'];
     private byte[] _buffer = new byte[1 << 16];
@@ -32,6 +35,9 @@ internal sealed partial class CsvTokenizer(
 
     /// <summary>Whether an unclosed quote is an ordinary character. Set for samples, which may be truncated.</summary>
     public bool IsLenient { get; init; }
+
+    /// <summary>Returns true for a row that is to be skipped.</summary>
+    public Func<CsvTokenizer, bool>? Skips { get; init; }
 
     /// <summary>The line of the last row with a quote that is still open at the end of the text.</summary>
     public long? OpenLine { get; private set; }
@@ -69,6 +75,9 @@ internal sealed partial class CsvTokenizer(
     /// <summary>The text of a field.</summary>
     public string Text(int index) => Encoding.UTF8.GetString(this[index]);
 
+    /// <summary>Whether a field is in quotes, as the text cells of a workbook are.</summary>
+    public bool IsQuoted(int index) => _fields[index].Start > 0 && _buffer[_fields[index].Start - 1] == _quote;
+
     /// <summary>Whether spaces were removed from a field without quotes.</summary>
     public bool IsPadded(int index)
     {
@@ -96,8 +105,8 @@ internal sealed partial class CsvTokenizer(
             throw new TableException(RowFaults.Ragged(path, Line, Count, width)) { IsRagged = true };
     }
 
-    /// <summary>Reads the next row that has any content; false at the end of the text.</summary>
-    /// <exception cref="TableException">A quote is not closed, or a row is too long.</exception>
+    /// <summary>Reads the next row that has any content, if only <c>""</c>; false at the end of the text.</summary>
+    /// <exception cref="TableException">A quote is not closed or swallows rows, or a row is too long.</exception>
     public bool Read()
     {
         while (true)
@@ -106,23 +115,39 @@ internal sealed partial class CsvTokenizer(
             Line = NextLine;
             if (!ReadRow())
                 return false;
-            foreach (var field in _fields)
-            {
-                if (field.Length > 0)
-                    return true;
-            }
+            if (HasContent() && Skips?.Invoke(this) != true)
+                return true;
         }
+    }
+
+    private bool HasContent()
+    {
+        for (var column = 0; column < Count; column++)
+        {
+            if (_fields[column].Length > 0 || IsQuoted(column))
+                return true;
+        }
+        return false;
+    }
+
+    private void ThrowIfSwallowed(ReadOnlySpan<byte> row)
+    {
+        if (!IsLenient && (syntax & RowSyntax.TrustedQuotes) == 0 && QuotedLines.LookLikeRows(row, separator, Count))
+            throw new TableException(RowFaults.SwallowedRows(path, Line)) { Option = ReadOption.Quoting };
     }
 
     private bool ReadRow()
     {
         while (true)
         {
-            if (_next < _length && (syntax == RowSyntax.None ? Parse() : ParseEdge()) is { } end)
+            if (_next < _length && (_isCsv ? Parse() : ParseEdge()) is { } end)
             {
                 var row = _buffer.AsSpan(_next, end - _next);
+                var lines = row.Count((byte)'\n');
+                if (lines > (row[^1] == '\n' ? 1 : 0))
+                    ThrowIfSwallowed(row);
                 // Lines of old Macintosh files end in a carriage return alone.
-                NextLine += Math.Max(row.Count((byte)'\n'), row is [.., (byte)'\r'] ? 1 : 0);
+                NextLine += Math.Max(lines, row is [.., (byte)'\r'] ? 1 : 0);
                 _next = end;
                 return true;
             }
@@ -141,12 +166,15 @@ internal sealed partial class CsvTokenizer(
             throw new TableException(
                 $"Line {Line} of {path} is longer than {MaxRowLength >> 20} MiB. Look for a quote that is not closed.");
         }
+        if (Count > MaxFields)
+            throw new TableException($"Line {Line} of {path} has more than {MaxFields:N0} fields. Check its separator and line ends.");
         var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
         _buffer.AsSpan(_next, rest).CopyTo(buffer);
         _buffer = buffer;
         _discarded += _next;
         (_next, _length) = (0, rest);
-        var read = text.Read(_buffer.AsSpan(_length));
+        // A long row is parsed again after each read, so the reads must grow with it.
+        var read = text.ReadAtLeast(_buffer.AsSpan(_length), Math.Clamp(rest, 1, _buffer.Length - _length), throwOnEndOfStream: false);
         _isEnd = read == 0;
         _length += read;
     }
@@ -160,7 +188,7 @@ internal sealed partial class CsvTokenizer(
         {
             while (place < _length && all[place] == ' ' && separator != ' ')
                 place++;
-            if (place < _length && all[place] == Quote)
+            if (place < _length && all[place] == _quote)
             {
                 if (ParseQuoted(place) is not { } after)
                     return null;
@@ -253,7 +281,10 @@ internal sealed partial class CsvTokenizer(
 
     private int AddUnclosed(int start) => IsLenient
         ? AddPlain(start)
-        : throw new TableException(RowFaults.OpenQuote(path, Line + _buffer.AsSpan(_next, start - _next).Count((byte)'\n')));
+        : throw new TableException(RowFaults.OpenQuote(path, Line + _buffer.AsSpan(_next, start - _next).Count((byte)'\n')))
+        {
+            Option = ReadOption.Quoting,
+        };
 
     private ReadOnlySpan<byte> Unquote(ReadOnlySpan<byte> content)
     {

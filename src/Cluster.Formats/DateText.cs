@@ -24,6 +24,12 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     private static readonly string[] Times = ["H:mm:ss.FFFFFFF", "H:mm", "h:mm:ss tt", "h:mm tt"];
     private static readonly string[] Offsets = ["hh\\:mm", "hhmm", "hh"];
 
+    /// <summary>The eighth and ninth digit of the seconds' fraction, which <see cref="Clock"/> cannot hold.</summary>
+    public int Nanoseconds { get; init; }
+
+    /// <summary>Whether the time is finer than microseconds.</summary>
+    public bool HasNanoseconds => Nanoseconds != 0 || Clock.Nanosecond != 0;
+
     /// <summary>Reads a date. Returns null for other text, and for an ambiguous date whose order is not given.</summary>
     /// <param name="text">Such as 2024-01-15T08:00:00Z, 15.01.2024, 1/15/2024 3:04 PM or 15 Jan 2024.</param>
     /// <param name="dayFirst">Whether the day comes before the month where the year comes last; null if unknown.</param>
@@ -49,9 +55,13 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     public DateTimeOffset ToDateTimeOffset() => new(Clock, Offset ?? TimeSpan.Zero);
 
     /// <summary>The date in ISO 8601, with a space before the time.</summary>
-    public override string ToString() => Offset is null
-        ? Clock.ToString(HasTime ? "yyyy-MM-dd HH:mm:ss.FFFFFFF" : "yyyy-MM-dd", CultureInfo.InvariantCulture)
-        : ToDateTimeOffset().ToString("yyyy-MM-dd HH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture);
+    public override string ToString()
+    {
+        var time = Nanoseconds != 0 ? $" HH:mm:ss.fffffff{Nanoseconds:00}" : HasTime ? " HH:mm:ss.FFFFFFF" : "";
+        return Offset is null
+            ? Clock.ToString($"yyyy-MM-dd{time}", CultureInfo.InvariantCulture)
+            : ToDateTimeOffset().ToString($"yyyy-MM-dd{time}zzz", CultureInfo.InvariantCulture);
+    }
 
     private static DateTime? Day(ReadOnlySpan<char> text, bool? dayFirst)
     {
@@ -108,15 +118,19 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         }
 
         // .NET has no digits below 100 ns.
+        var nanoseconds = 0;
         if (text.IndexOf('.') is var point and >= 0 && text.Length > point + 8 && !text[(point + 1)..].ContainsAnyExceptInRange('0', '9'))
+        {
+            nanoseconds = (text[point + 8] - '0') * 10 + (text.Length > point + 9 ? text[point + 9] - '0' : 0);
             text = text[..(point + 8)];
+        }
 
         if (!TimeOnly.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
             return null;
         var clock = day + time.ToTimeSpan();
         var utc = clock.Ticks - (offset?.Ticks ?? 0);
         var isOutOfRange = offset?.Duration() > TimeSpan.FromHours(14) || utc < 0 || utc > DateTime.MaxValue.Ticks;
-        return isOutOfRange ? null : new(clock, offset, true);
+        return isOutOfRange ? null : new(clock, offset, true) { Nanoseconds = nanoseconds };
     }
 
     private static int Number(ReadOnlySpan<char> digits) =>

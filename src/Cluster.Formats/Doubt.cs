@@ -17,24 +17,44 @@ internal enum DoubtKind
 
     /// <summary>Most values are numbers or dates of one form, and some are not.</summary>
     StrayText,
+
+    /// <summary>A value is one of the <see cref="BrokenCells"/>.</summary>
+    BrokenCell,
+
+    /// <summary>A row ends before the column.</summary>
+    CutOff,
 }
 
 /// <summary>A value and its line in the file.</summary>
 internal sealed record Example(long Line, string Value);
 
-/// <summary>A value that makes the meaning of its column uncertain.</summary>
+/// <summary>A value that makes its column uncertain. Readers show such a column, and refuse to compute with it.</summary>
 internal sealed record Doubt(DoubtKind Kind, long Line, string Value)
 {
     /// <summary>Whether the column cannot be read without an option. Otherwise it is text, and the reader warns.</summary>
     public bool IsRefusal => Kind is DoubtKind.DecimalSign or DoubtKind.DateOrder;
 
+    /// <summary>The option that settles the doubt; null if the file must be corrected.</summary>
+    public ReadOption? Option => Kind switch
+    {
+        DoubtKind.DecimalSign or DoubtKind.CommaInValue => ReadOption.DecimalSign,
+        DoubtKind.DateOrder => ReadOption.DateOrder,
+        _ => null,
+    };
+
     /// <summary>The cause and its place. Each reader adds its own remedy.</summary>
-    public string Describe(string path, string column) => $"Column '{column}' has '{Value}' in line {Line} of {path}" + Kind switch
+    public string Describe(string path, string column) => Kind == DoubtKind.CutOff
+        ? $"Line {Line} of {path} ends before column '{column}'. Complete the row, or remove it."
+        : $"Column '{column}' has '{Value}' in line {Line} of {path}{Cause(WorkbookText.IsWorkbook(path))}";
+
+    private string Cause(bool isWorkbook) => Kind switch
     {
         DoubtKind.DecimalSign => ", and no other number tells whether the decimal sign is a comma or a point.",
         DoubtKind.DateOrder => ", and no other date tells the order of day, month and year.",
-        DoubtKind.CommaInValue => ". In a comma-separated file that is read as text, not as a number with a decimal comma.",
-        DoubtKind.MixedUnits => ", whose unit differs from that of other numbers. The column is read as text.",
-        _ => ", which does not fit the numbers or dates in its other rows. The column is read as text.",
+        DoubtKind.CommaInValue when isWorkbook => ", which is a text cell of the workbook. If it is a number, convert the cell to one.",
+        DoubtKind.CommaInValue => ". In a comma-separated file that may be a list, or a number with a decimal comma.",
+        DoubtKind.MixedUnits => ", whose unit differs from that of other numbers.",
+        DoubtKind.BrokenCell => $". {BrokenCells.Explain(Value)}",
+        _ => ", which does not fit the numbers or dates in its other rows.",
     };
 }

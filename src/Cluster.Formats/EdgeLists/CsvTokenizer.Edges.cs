@@ -20,7 +20,7 @@ internal sealed partial class CsvTokenizer
     {
         _fields.Clear();
         var place = SkipBlanks(_next);
-        if (syntax != RowSyntax.Blanks && BeginsComment(place))
+        if ((syntax & (RowSyntax.Comments | RowSyntax.AllComments)) != 0 && BeginsComment(place))
         {
             var end = SkipLine(place);
             var line = _buffer.AsSpan(place..(end ?? place));
@@ -37,7 +37,7 @@ internal sealed partial class CsvTokenizer
         while (place < _length && _buffer[place] is not ((byte)'\n' or (byte)'\r')
             && !(Count >= 2 && BeginsTrailingComment(place)))
         {
-            if ((_buffer[place] == Quote ? ParseQuoted(place) : AddPlain(place)) is not { } after)
+            if ((_buffer[place] == _quote ? ParseQuoted(place) : AddPlain(place)) is not { } after)
                 return null;
 
             place = SkipBlanks(after);

@@ -1,6 +1,6 @@
 namespace Cluster.Formats;
 
-/// <summary>How the rows of an edge list differ from CSV.</summary>
+/// <summary>How the rows of a file differ from CSV.</summary>
 [Flags]
 internal enum RowSyntax
 {
@@ -14,4 +14,10 @@ internal enum RowSyntax
 
     /// <summary>Every line that begins with # or % is a comment. With <see cref="Blanks"/>, a comment may also follow an edge.</summary>
     AllComments = 4,
+
+    /// <summary>A quote is an ordinary character.</summary>
+    NoQuotes = 8,
+
+    /// <summary>A quoted value may have lines that look like rows. See <see cref="QuotedLines"/>.</summary>
+    TrustedQuotes = 16,
 }

@@ -27,7 +27,7 @@ internal enum TextContainer
 /// <param name="MarkBytes">The length of its byte-order mark, after decompression.</param>
 /// <param name="CanSplit">Whether reading can start at any line. The plan fixes this, so that all silos compute the same splits.</param>
 /// <param name="IsLossy">Whether damaged bytes are read as U+FFFD, and NULs are accepted.</param>
-/// <param name="Sheet">The sheet of a workbook; null for the first.</param>
+/// <param name="Sheet">The sheet of a workbook; null for the only one.</param>
 internal sealed record TextFormat(TextContainer Container, int CodePage, int MarkBytes, bool CanSplit, bool IsLossy, string? Sheet)
 {
     /// <summary>The number of leading bytes that <see cref="Detect"/> needs.</summary>
@@ -120,6 +120,9 @@ internal sealed record TextFormat(TextContainer Container, int CodePage, int Mar
         var isOfficeFile = head is [0x50, 0x4B, 0x03, 0x04, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..];
         if (workbooks is not null && isOfficeFile && WorkbookText.IsWorkbook(path))
             return Plain with { Container = TextContainer.Workbook, CanSplit = false, Sheet = workbooks.Sheet };
+
+        if (workbooks is not null && head.IsEmpty && WorkbookText.IsWorkbook(path))
+            throw new TableException($"The workbook {path} is empty: it has 0 bytes. Save or copy it again.");
 
         var format = this with { Container = CompressionOf(head, path) };
         if (format.IsCompressed)
@@ -218,5 +221,5 @@ internal sealed record TextFormat(TextContainer Container, int CodePage, int Mar
 }
 
 /// <summary>Indicates that workbooks are read as tables.</summary>
-/// <param name="Sheet">The name of the sheet; null for the first visible one with data.</param>
+/// <param name="Sheet">The name of the sheet; null for the only visible one with data.</param>
 internal sealed record SheetChoice(string? Sheet);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Compression;
 using System.Text;
 using System.Xml;
 using ExcelDataReader;
@@ -9,13 +8,10 @@ namespace Cluster.Formats;
 
 /// <summary>
 /// A sheet of an Excel workbook, as CSV in UTF-8: commas, decimal points, ISO dates and quoted text.
-/// Error cells are empty. Rows are converted as they are read; only the workbook's shared strings are held in memory.
+/// See also <see cref="BrokenCells"/>. Rows are converted as they are read; only the shared strings are held in memory.
 /// </summary>
 internal sealed class WorkbookText : RowText
 {
-    /// <summary>The limit for each part of a workbook that is loaded whole, uncompressed.</summary>
-    private const long MaxLoadedBytes = 256L << 20;
-
     /// <summary>One formatted cell in the far corner makes a sheet of billions of empty cells.</summary>
     private const long MaxCells = 200_000_000;
 
@@ -23,6 +19,16 @@ internal sealed class WorkbookText : RowText
     private readonly string _path;
     private readonly (int First, int Last) _columns;
     private readonly StringBuilder _row = new();
+    private readonly SheetParts _parts;
+    private readonly IEnumerator<(int Row, int Column, string Text)> _broken;
+
+    /// <summary>The last row of each range that is merged downwards, by its first cell.</summary>
+    private readonly Dictionary<(int Row, int Column), int> _merges = [];
+
+    /// <summary>For each column, the text that a merged cell gives to the rows below it.</summary>
+    private readonly (string Text, int LastRow)[] _merged;
+    private bool _hasBroken;
+    private int _number = -1;
 
     // ExcelDataReader asks for Windows-1252, which .NET does not have by default.
     static WorkbookText() => Encoding.RegisterProvider(CodePagesEncodingProvider.Instance);
@@ -30,10 +36,7 @@ internal sealed class WorkbookText : RowText
     private WorkbookText(Stream file, string path, string? name)
     {
         _path = path;
-        var warnings = new List<string>();
-        if (HasStaleFormulas(file))
-            warnings.Add($"{path} has formulas that no spreadsheet has calculated; they are missing or 0. Open and save it in one.");
-
+        _parts = new SheetParts(file, path);
         _reader = ExcelReaderFactory.CreateOpenXmlReader(file);
         var sheets = new List<(int Number, string Name, bool IsVisible)>();
         for (var number = 0; number < _reader.ResultsCount; number++, _reader.NextResult())
@@ -43,15 +46,16 @@ internal sealed class WorkbookText : RowText
         }
 
         if (sheets.Count == 0)
-            throw new TableException($"{path} has no sheet with data. If it has, save it as an ordinary workbook.");
-        var sheet = name is null
-            ? sheets.FirstOrDefault(sheet => sheet.IsVisible, sheets[0])
-            : sheets.Find(sheet => sheet.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-        var others = string.Join(", ", sheets.Where(other => other != sheet).Select(other => $"'{other.Name}'"));
-        if (sheet.Name is null)
-            throw new TableException($"{path} has no sheet '{name}' with data. Choose among {others}.");
-        if (name is null && sheets.Count > 1)
-            warnings.Add($"Only the sheet '{sheet.Name}' of {path} is read, not {others}.");
+            throw new TableException($"The workbook {path} has no sheet with data. If it has, save it as an ordinary workbook.");
+        var chosen = name is not null ? sheets.FindAll(sheet => sheet.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            : sheets.Exists(sheet => sheet.IsVisible) ? sheets.FindAll(sheet => sheet.IsVisible)
+            : sheets;
+        if (chosen is not [var sheet])
+        {
+            var fault = name is null ? "several sheets with data" : $"no sheet '{name}' with data";
+            var choices = string.Join(", ", sheets.Select(other => $"'{other.Name}'"));
+            throw new TableException($"The workbook {path} has {fault}. Choose among {choices}.") { Option = ReadOption.Sheet };
+        }
 
         Rewind(sheet.Number);
         if (IsTooLarge)
@@ -62,11 +66,15 @@ internal sealed class WorkbookText : RowText
 
         _columns = FilledColumns(any: false);
         Rewind(sheet.Number);
-        Warnings = warnings;
+        _merged = new (string, int)[_reader.FieldCount];
+        foreach (var range in _reader.MergeCells?.Where(range => range.ToRow > range.FromRow) ?? [])
+            _merges[(range.FromRow, range.FromColumn)] = range.ToRow;
+        _broken = _parts.BrokenCellsOf(sheet.Name).GetEnumerator();
+        _hasBroken = _broken.MoveNext();
     }
 
     /// <summary>Warnings about the workbook, such as sheets that are not read.</summary>
-    public IReadOnlyList<string> Warnings { get; }
+    public IReadOnlyList<string> Warnings { get; } = [];
 
     private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MaxCells;
 
@@ -77,8 +85,8 @@ internal sealed class WorkbookText : RowText
     /// <summary>Opens a workbook.</summary>
     /// <param name="file">A seekable stream, which the result owns.</param>
     /// <param name="path">Its name, for messages.</param>
-    /// <param name="sheet">The name of the sheet; null for the first visible one with data.</param>
-    /// <exception cref="TableException">The file is damaged, encrypted, empty or too large, or has no such sheet.</exception>
+    /// <param name="sheet">The name of the sheet; null for the only visible one with data.</param>
+    /// <exception cref="TableException">The file is damaged, encrypted, empty or too large, or the sheet is unclear.</exception>
     public static WorkbookText Open(Stream file, string path, string? sheet = null)
     {
         WorkbookText? text = null;
@@ -100,7 +108,11 @@ internal sealed class WorkbookText : RowText
     protected override void Dispose(bool disposing)
     {
         if (disposing)
+        {
+            _broken.Dispose();
+            _parts.Dispose();
             _reader.Dispose();
+        }
         base.Dispose(disposing);
     }
 
@@ -110,31 +122,6 @@ internal sealed class WorkbookText : RowText
 
     private static TableException Damaged(string path, Exception e) =>
         new($"{path} cannot be read as an Excel workbook: {e.Message} Save it again as .xlsx without a password, or as CSV.", e);
-
-    private static bool HasElement(ZipArchiveEntry part, Func<XmlReader, bool> isWanted)
-    {
-        using var xml = XmlReader.Create(part.Open(), new XmlReaderSettings { CloseInput = true });
-        while (xml.Read())
-        {
-            if (xml.NodeType == XmlNodeType.Element && isWanted(xml))
-                return true;
-        }
-        return false;
-    }
-
-    // Libraries such as openpyxl write formulas without results, and ask the spreadsheet to calculate them on loading.
-    private bool HasStaleFormulas(Stream file)
-    {
-        using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
-        var parts = zip.Entries.Where(part => part.Name.EndsWith(".xml", StringComparison.OrdinalIgnoreCase))
-            .ToLookup(part => part.FullName.StartsWith("xl/worksheets/", StringComparison.OrdinalIgnoreCase));
-        if (parts[false].Any(part => part.Length > MaxLoadedBytes))
-            throw new TableException($"{_path} has more than {MaxLoadedBytes >> 20} MiB of text or styles. Save the sheet as CSV.");
-
-        return zip.GetEntry("xl/workbook.xml") is { } workbook
-            && HasElement(workbook, xml => xml.GetAttribute("fullCalcOnLoad") is "1" or "true")
-            && parts[true].Any(sheet => HasElement(sheet, xml => xml.LocalName == "f"));
-    }
 
     private void Rewind(int sheet)
     {
@@ -163,23 +150,55 @@ internal sealed class WorkbookText : RowText
     {
         try
         {
-            if (!_reader.Read())
-                return null;
+            return _reader.Read() ? Row() : null;
         }
         catch (Exception e) when (IsDamage(e))
         {
             throw Damaged(_path, e);
         }
+    }
 
+    private string Row()
+    {
+        _number++;
         _row.Clear();
         for (var column = _columns.First; column <= _columns.Last; column++)
-            _row.Append(Cell(column)).Append(column < _columns.Last ? ',' : '\n');
+        {
+            _row.Append(Merged(column, Broken(column) ?? Cell(column))).Append(column < _columns.Last ? ',' : '\n');
+            if (_row.Length > CsvTokenizer.MaxRowLength)
+                throw SheetParts.TooLong(_path);
+        }
         return _row.ToString();
     }
 
+    private string? Broken(int column)
+    {
+        while (_hasBroken && (_broken.Current.Row, _broken.Current.Column).CompareTo((_number, column)) < 0)
+            _hasBroken = _broken.MoveNext();
+        return _hasBroken && (_broken.Current.Row, _broken.Current.Column) == (_number, column) ? _broken.Current.Text : null;
+    }
+
+    // A label belongs to each of its rows. So does a number in the first column, such as a year; any other may be an amount.
+    private string Merged(int column, string text)
+    {
+        if (_merges.Count == 0)
+            return text;
+        if (!_merges.TryGetValue((_number, column), out var lastRow))
+            return _merged[column] is (not null and var above, var last) && _number <= last ? above : text;
+
+        var mayBeAmount = column > _columns.First && _reader.GetValue(column) is double;
+        _merged[column] = (mayBeAmount ? BrokenCells.Merged : text, lastRow);
+        return text;
+    }
+
+    private static string Hours(TimeSpan span) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{(span < TimeSpan.Zero ? "-" : "")}{Math.Abs((long)span.TotalHours):00}:{new DateTime(span.Duration().Ticks):mm:ss.FFF}");
+
     private string Cell(int column) => _reader.GetValue(column) switch
     {
-        null or "" => "",
+        null => "",
+        string blank when string.IsNullOrWhiteSpace(blank) => "",
         bool truth => truth ? "true" : "false",
 
         // Postal codes are often numbers with the format 00000.
@@ -191,7 +210,7 @@ internal sealed class WorkbookText : RowText
         // A time of day is stored as a time on the day before Excel's calendar begins.
         DateTime { Year: < 1900 } time => time.ToString("HH:mm:ss.FFF", CultureInfo.InvariantCulture),
         DateTime time => new DateText(time, null, time.TimeOfDay != TimeSpan.Zero).ToString(),
-        TimeSpan span => TimeSpan.FromMilliseconds(Math.Round(span.TotalMilliseconds)).ToString(),
-        var text => $"\"{Convert.ToString(text, CultureInfo.InvariantCulture)!.Replace("\"", "\"\"")}\"",
+        TimeSpan span => Hours(TimeSpan.FromMilliseconds(Math.Round(span.TotalMilliseconds))),
+        var text => $"\"{Convert.ToString(text, CultureInfo.InvariantCulture)!.Trim(' ', '\u00A0').Replace("\"", "\"\"")}\"",
     };
 }

@@ -18,4 +18,9 @@ internal static class RowFaults
     /// <summary>A quote opens a field and nothing closes it.</summary>
     public static string OpenQuote(string path, long line) =>
         $"Line {line} of {path} has a quote that is not closed. Close it, or put the value in quotes and double the quotes in it.";
+
+    /// <summary>See <see cref="QuotedLines"/>.</summary>
+    public static string SwallowedRows(string path, long line) =>
+        $"Line {line} of {path} opens a quote that takes in the next lines, although they look like complete rows. "
+        + "Say whether the file uses quoting.";
 }

@@ -11,7 +11,7 @@ internal static class MissingValues
 
     private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> Markers = Lookup(
         "-", "?", "NA", "N/A", "<NA>", "NULL", "None", "\\N", "NaN", "-NaN", "1.#IND", "-1.#IND", "1.#QNAN", "-1.#QNAN",
-        "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "#REF!", "#NAME?", "#NULL!");
+        "#N/A", "#N/A N/A", "#NA", "#DIV/0!");
 
     private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> NotFinite =
         Lookup("NaN", "inf", "-inf", "Infinity", "-Infinity");
