@@ -167,7 +167,7 @@ internal sealed partial class CsvTokenizer(
                 $"Line {Line} of {path} is longer than {MaxRowLength >> 20} MiB. Look for a quote that is not closed.");
         }
         if (Count > MaxFields)
-            throw new TableException($"Line {Line} of {path} has more than {MaxFields:N0} fields. Check its separator and line ends.");
+            throw new TableException($"Line {Line} of {path} has more than a million fields. Check its separator and line ends.");
         var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
         _buffer.AsSpan(_next, rest).CopyTo(buffer);
         _buffer = buffer;

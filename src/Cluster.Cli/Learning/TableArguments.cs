@@ -36,9 +36,14 @@ internal sealed class TableArguments
 
     private readonly Option<string?> _sheet = new("--sheet")
     {
-        Description = "The sheet to read from Excel workbooks. Default: the first one with data.",
+        Description = "The sheet to read from Excel workbooks. Needed if several have data.",
         HelpName = "NAME",
     };
+
+    private readonly ChoiceOption _quoting = new(
+        "--quoting", ["on", "off"], "Whether quotes enclose values. Needed if a quote takes in lines that look like rows.");
+
+    private readonly Option<bool> _header = new("--header") { Description = "The first row is a header, even if it has numbers." };
 
     private readonly Option<bool> _noHeader = new("--no-header")
     {
@@ -95,12 +100,14 @@ internal sealed class TableArguments
         command.Add(_separator);
         command.Add(_decimal);
         command.Add(_sheet);
+        command.Add(_quoting);
+        command.Add(_header);
         command.Add(_noHeader);
         command.Add(_encoding);
         command.Validators.Add(result =>
         {
             var hasPaths = result.GetResult(_paths) is { Tokens.Count: > 0 };
-            Option[] ofFiles = [_separator, _decimal, _dateOrder, _sheet, _noHeader, _encoding];
+            Option[] ofFiles = [_separator, _decimal, _dateOrder, _sheet, _quoting, _header, _noHeader, _encoding];
             if (OnlyWith is { } needed && !IsGiven(needed))
             {
                 if (Array.Find([_table, _query, _drop, _categories, _texts, _missing, _notMissing, .. ofFiles], IsGiven) is { } ofTable)
@@ -109,6 +116,10 @@ internal sealed class TableArguments
             else if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
             {
                 result.AddError("Specify exactly one of PATH, --table and --query.");
+            }
+            else if (IsGiven(_header) && IsGiven(_noHeader))
+            {
+                result.AddError("Specify only one of --header and --no-header.");
             }
             else if (!hasPaths && Array.Find(ofFiles, IsGiven) is { } unused)
             {
@@ -163,7 +174,8 @@ internal sealed class TableArguments
         DecimalSign = arguments.GetValue(_decimal) switch { "comma" => ',', "point" => '.', _ => null },
         DayFirst = arguments.GetValue(_dateOrder) is { } first ? first == "day" : null,
         Sheet = arguments.GetValue(_sheet),
-        HasHeader = arguments.GetValue(_noHeader) ? false : null,
+        HasHeader = arguments.GetValue(_noHeader) ? false : arguments.GetValue(_header) ? true : null,
+        Quoting = arguments.GetValue(_quoting) is { } quoting ? quoting == "on" : null,
         MissingValues = arguments.GetValue(_missing) ?? [],
         NotMissing = arguments.GetValue(_notMissing) ?? [],
         Categories = arguments.GetValue(_categories) ?? [],

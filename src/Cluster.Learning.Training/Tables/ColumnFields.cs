@@ -22,10 +22,13 @@ internal sealed class ColumnCounter(CsvSettings settings)
     public static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
         field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
 
-    public void See(ReadOnlySpan<byte> field, long line)
+    public void See(ReadOnlySpan<byte> field, long line, bool isTextCell = false)
     {
         var isMissing = settings.IsMissingCategory(field);
-        Survey.See(isMissing ? default : field, line);
+        if (isTextCell && !isMissing)
+            Survey.SeeTextCell(field, line);
+        else
+            Survey.See(isMissing ? default : field, line);
         if (!isMissing && field.Contains((byte)' '))
             _spaces += ColumnProfile.SpacesOf(field, (byte)' ');
         if (isMissing)
@@ -62,14 +65,17 @@ internal sealed class ColumnLoader(SourceColumn column, int file, CsvSettings se
     public bool TryRead(ReadOnlySpan<byte> field, out double value)
     {
         value = double.NaN;
-        return settings.IsMissingCategory(field)
-            || (_numbers is { } numbers ? numbers.TryRead(field, out value) : TryPlace(field, out value));
+        if (_numbers is { } numbers)
+            return settings.IsMissingCategory(field) || numbers.TryRead(field, out value);
+
+        // A marker may be a category of this column.
+        return (!field.IsEmpty && TryPlace(field, out value)) || settings.IsMissingCategory(field);
     }
 
     private bool TryPlace(ReadOnlySpan<byte> field, out double value)
     {
         var isKnown = _places.TryGetValue(ColumnCounter.Decode(field, stackalloc char[ColumnCounter.ShortField]), out var place);
-        value = place;
+        value = isKnown ? place : double.NaN;
         return isKnown;
     }
 }

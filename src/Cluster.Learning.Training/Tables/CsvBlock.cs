@@ -3,7 +3,7 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Consecutive rows of a file. A row that ends early has no values in its last columns.</summary>
+/// <summary>Consecutive rows of a file. An edge that ends early has no values in its last columns.</summary>
 /// <param name="Text">A stream positioned at the first row.</param>
 /// <param name="Path">The file, for errors.</param>
 /// <param name="Dialect">The file's CSV dialect.</param>
@@ -13,6 +13,9 @@ namespace Cluster.Learning.Training;
 /// <param name="Rows">How many rows there are.</param>
 internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, CsvSettings Settings, int File, long FirstLine, int Rows)
 {
+    /// <summary>Whether the text is a workbook's, in which quotes mark text cells.</summary>
+    public bool IsWorkbook { get; init; }
+
     /// <summary>Collects the statistics from which column types are inferred.</summary>
     public (ColumnProfile Profile, ColumnSurvey Survey)[] Profile()
     {
@@ -23,7 +26,7 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
             if (!reader.Read())
                 throw Changed();
             for (var column = 0; column < columns.Length; column++)
-                columns[column].See(column < reader.Count ? reader[column] : default, reader.Line);
+                columns[column].See(column < reader.Count ? reader[column] : default, reader.Line, IsWorkbook && reader.IsQuoted(column));
         }
         return Array.ConvertAll(columns, column => (column.Profile, column.Survey));
     }
@@ -58,7 +61,7 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
         return texts;
     }
 
-    private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine, Path, Dialect.Syntax);
+    private CsvTokenizer Open() => Dialect.Rows(Text, FirstLine, Path);
 
     private TableException Changed() => new($"{Path} has changed since the table was read. Read it again.");
 }

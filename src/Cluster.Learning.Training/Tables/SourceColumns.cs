@@ -19,7 +19,9 @@ internal sealed class SourceColumns
     // Names of people and products have fewer on average.
     private const int SentenceWords = 6;
     private const string AsCategories = "declare the column as categories (TableOptions.Categories, --category)";
-    private const string GiveSign = "Give the decimal sign (TableOptions.DecimalSign, --decimal)";
+
+    /// <summary>The one usual marker that is also a common category: Namibia, North America.</summary>
+    private const string CodeOrMarker = "NA";
 
     private readonly IReadOnlyList<SurveyedFile> _files;
     private readonly CsvSettings _settings;
@@ -49,7 +51,6 @@ internal sealed class SourceColumns
     }
 
     /// <summary>Infers the type of each column.</summary>
-    /// <exception cref="TableException">A column is ambiguous, or has a few strings among many numbers.</exception>
     public static SourceColumn[] Decide(string[] names, TableProfile profile, IReadOnlyList<SurveyedFile> files, CsvSettings settings)
     {
         var columns = new SourceColumns(profile, files, settings);
@@ -57,9 +58,19 @@ internal sealed class SourceColumns
 
         SourceColumn WithMarkers(SourceColumn column, ColumnProfile fields)
         {
+            if (column.Kind == SourceColumnKind.Category && TellsCodeFromMissing(fields, settings))
+            {
+                column = column with
+                {
+                    Categories = [.. column.Categories.Append(CodeOrMarker).Order(StringComparer.Ordinal)],
+                    Missing = column.Missing - fields.Markers[CodeOrMarker],
+                    Distinct = column.Distinct + 1,
+                };
+            }
+
             var undeclared = fields.Markers.Keys.Except(settings.Missing ?? []).Order(StringComparer.Ordinal).ToArray();
-            var markers = Array.FindAll(
-                undeclared, text => column.Kind == SourceColumnKind.Number || settings.IsMissingCategory(Encoding.UTF8.GetBytes(text)));
+            var markers = Array.FindAll(undeclared, text => column.Kind == SourceColumnKind.Number
+                || (settings.IsMissingCategory(Encoding.UTF8.GetBytes(text)) && !column.Categories.Contains(text)));
             return column with
             {
                 Markers = markers,
@@ -69,6 +80,11 @@ internal sealed class SourceColumns
         }
     }
 
+    // A column that leaves its missing values empty means something else by NA.
+    private static bool TellsCodeFromMissing(ColumnProfile fields, CsvSettings settings) =>
+        fields.Markers.ContainsKey(CodeOrMarker) && !settings.NotMissing.Concat(settings.Missing ?? []).Contains(CodeOrMarker)
+        && fields.Missing > fields.Markers.Where(one => settings.IsMissingCategory(Encoding.UTF8.GetBytes(one.Key))).Sum(one => one.Value);
+
     private static ColumnSurvey Merge(IEnumerable<ColumnSurvey> surveys)
     {
         var all = new ColumnSurvey();
@@ -77,12 +93,14 @@ internal sealed class SourceColumns
         return all;
     }
 
-    private static bool IsMostlyNumbers(HashSet<string>? values)
+    // Such as 2, 4 and "more" in many rows, or the floors 1, 2 and 2B.
+    private static bool AreLevels(HashSet<string>? values, ColumnSurvey all)
     {
-        if (values is null)
-            return true;
-        var numbers = values.Count(value => NumberText.IsNumber(Encoding.UTF8.GetBytes(value)));
-        return numbers >= ManyNumbers * (values.Count - numbers);
+        var texts = values?.Where(value => !NumberText.IsNumber(Encoding.UTF8.GetBytes(value))).ToList();
+        return values is not null && texts is [_, ..] && values.Count - texts.Count < ManyNumbers * texts.Count
+            && (values.Count * 2 <= all.Numbers + all.Texts || texts.TrueForAll(IsLevel));
+
+        static bool IsLevel(string text) => char.IsAsciiDigit(text[0]) && !text.Contains(' ', StringComparison.Ordinal);
     }
 
     private static SourceColumn Categories(string name, ColumnProfile profile, string? warning = null)
@@ -150,8 +168,11 @@ internal sealed class SourceColumns
 
     private (Doubt Doubt, string Path)? FindDoubt(int column, ColumnSurvey all)
     {
+        if (all.Fault is { } fault)
+            return (fault, _files[Array.FindIndex(_surveys, file => file[column].Fault == fault)].Path);
+
         // Some faults show only between files: dollars in one and euros in another, or numbers in one and text in another.
-        var (kind, example) = all.Numbers > all.Texts + all.Dates + all.Booleans && !all.Seen.HasFlag(ColumnSurvey.Traits.Code)
+        var (kind, example) = all.Numbers > all.Texts + all.Dates + all.Booleans && !all.HasCodes
             ? all.NoNumber is null ? (DoubtKind.MixedUnits, all.OtherUnit) : (DoubtKind.StrayText, all.NoNumber)
             : default;
         for (var file = 0; file < _files.Count; file++)
@@ -169,21 +190,18 @@ internal sealed class SourceColumns
         return null;
     }
 
-    private SourceColumn Doubtful(string name, ColumnProfile profile, ColumnSurvey all, Doubt doubt, string path)
+    private static SourceColumn Doubtful(string name, ColumnProfile profile, ColumnSurvey all, Doubt doubt, string path)
     {
-        var cause = doubt.Describe(path, name);
-        return doubt.Kind switch
-        {
-            DoubtKind.DecimalSign => Unclear($"{cause} {GiveSign}, or {AsCategories}."),
-            DoubtKind.DateOrder => Unclear($"{cause} Give it (TableOptions.DayFirst, --date-order), or {AsCategories}."),
-            DoubtKind.StrayText when all.Numbers > all.Dates && IsMostlyNumbers(profile.Values) => Unclear(
-                $"Column '{name}' holds numbers, but '{doubt.Value}' in line {doubt.Line} of {path}. "
-                + "Correct it, declare it as a missing value, or declare the column as categories."),
-            DoubtKind.CommaInValue => Categories(name, profile, $"{cause} {GiveSign} if these are numbers."),
-            _ => Categories(name, profile, cause),
-        };
+        var isAmongNumbers = doubt.Kind == DoubtKind.StrayText && all.Numbers > all.Dates;
+        if (isAmongNumbers && AreLevels(profile.Values, all))
+            return Categories(name, profile);
 
-        SourceColumn Unclear(string fault) =>
-            _settings.UnclearAsStrings ? Categories(name, profile, fault) : throw new TableException(fault);
+        var cause = isAmongNumbers
+            ? $"Column '{name}' holds numbers, but '{doubt.Value}' in line {doubt.Line} of {path}."
+            : doubt.Describe(path, name);
+        var remedy = doubt.Option is { } option ? $"Use {TrainingOptions.Spell(option)}."
+            : doubt.Kind == DoubtKind.MixedUnits ? "Correct it."
+            : "Correct it, or declare it as a missing value (TableOptions.MissingValues, --missing).";
+        return Categories(name, profile) with { Refusal = $"{cause} {remedy} Otherwise drop the column, or {AsCategories}." };
     }
 }

@@ -87,8 +87,11 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
     /// <summary>Whether a number column has non-integer values.</summary>
     public bool HasFractions { get; init; }
 
-    /// <summary>A warning about how the column is read, if any.</summary>
+    /// <summary>Advice on the column as a feature, if any.</summary>
     public string? Warning { get; init; }
+
+    /// <summary>Why no model can learn from the column, which is then held as strings; null if it has one meaning.</summary>
+    public string? Refusal { get; init; }
 
     /// <summary>The strings that are read as missing values although the user has not declared them, such as NA.</summary>
     public string[] Markers { get; init; } = [];

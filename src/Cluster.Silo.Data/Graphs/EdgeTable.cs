@@ -94,9 +94,10 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         var name = Source.Files[0].Names[Weight!.Value];
         var files = Array.ConvertAll(Source.Files, file => file.Surveyed(Source.Settings));
         var column = SourceColumns.Decide([name], profile, files, Source.Settings)[0];
+        if (column.Refusal is { } refusal)
+            throw new TableException(refusal);
         return column.Kind == SourceColumnKind.Number && !column.Forms[0].IsDate ? column : throw new TableException(
-            $"Column '{name}' does not hold only numbers, so it cannot be the weight. Correct it, or name another column."
-            + (column.Kind == SourceColumnKind.Number || column.Warning is null ? "" : $" {column.Warning}"));
+            $"Column '{name}' does not hold only numbers, so it cannot be the weight. Correct it, or name another column.");
     }
 
     public double[] ReadWeights(int chunk, SourceColumn column, CancellationToken cancellationToken)

@@ -27,7 +27,7 @@ internal static class VertexFields
     private static bool TryReadCsv(CsvTableFile file, RowRange range, int[] places, EdgeCollector edges)
     {
         using var text = file.OpenRows(range.Position);
-        var reader = new CsvTokenizer(text, file.Dialect.Separator, range.Line, file.File.Path, file.Dialect.Syntax);
+        var reader = file.Dialect.Rows(text, range.Line, file.File.Path);
         for (var row = 0; row < range.Rows; row++)
         {
             if (!reader.Read())

@@ -22,8 +22,8 @@ public sealed class LearningTable
     public long Rows { get; }
 
     /// <summary>
-    /// Gets warnings about data that may not be read as intended: a totals row, other sheets in a workbook, or a column whose values are
-    /// all distinct. Dropping a column removes its warning.
+    /// Gets advice on data that a model may learn little from, such as a column whose values are all distinct. Dropping a column removes
+    /// its warning.
     /// </summary>
     public IReadOnlyList<string> Warnings =>
         [.. Schema.FileWarnings ?? [], .. Schema.Columns.Select(column => column.Warning).OfType<string>()];
@@ -49,12 +49,16 @@ public sealed class LearningTable
 
     /// <summary>Returns the rows that have a value in the given column. A target column must have a value in every row.</summary>
     /// <exception cref="ArgumentException">The column does not exist, or no row has a value in it.</exception>
+    /// <exception cref="LearningFailedException">The column has no clear meaning, as with a word among numbers.</exception>
     /// <exception cref="InvalidOperationException">
     /// The table is already a subset of its files' rows. Call this method before you split the table.
     /// </exception>
     public LearningTable DropMissing(string column)
     {
         var found = Schema.Find(column);
+        if (found.Refusal is { } refusal)
+            throw new LearningFailedException(refusal);
+
         if (found.Missing == 0)
             return this;
 

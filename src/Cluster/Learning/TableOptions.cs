@@ -42,13 +42,13 @@ public sealed record TableOptions
     [Id(6)]
     public bool? DayFirst { get; init; }
 
-    /// <summary>Gets the sheet to read from Excel workbooks. The default is the first visible sheet with data.</summary>
+    /// <summary>Gets the sheet to read from Excel workbooks. Needed if several visible sheets have data.</summary>
     [Id(7)]
     public string? Sheet { get; init; }
 
     /// <summary>
-    /// Gets whether a column without one clear meaning, such as the IDs 1, 2 and A3 or ambiguous dates, is read as strings with a warning.
-    /// By default it fails the read. Set this for a table to predict: a model that needs numbers in such a column still rejects it.
+    /// Gets whether a column without one clear meaning, such as a word among numbers or ambiguous dates, is used as strings. By default,
+    /// training fails unless you drop the column. A model that needs numbers in such a column always rejects it.
     /// </summary>
     [Id(15)]
     public bool UnclearAsStrings { get; init; }
@@ -60,6 +60,13 @@ public sealed record TableOptions
     /// <summary>Gets the default markers of missing values that are ordinary categories instead, such as NA for Namibia.</summary>
     [Id(21)]
     public IReadOnlyList<string> NotMissing { get; init; } = [];
+
+    /// <summary>
+    /// Gets whether quotes enclose values. If false, a quote is an ordinary character. By default they do, but the read fails if a quoted
+    /// value takes in lines that look like complete rows.
+    /// </summary>
+    [Id(22)]
+    public bool? Quoting { get; init; }
 
     internal void Validate()
     {

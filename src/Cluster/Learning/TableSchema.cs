@@ -56,11 +56,16 @@ public sealed record TableColumn(
     [Id(6)]
     internal string? Warning { get; init; }
 
+    /// <summary>Why the column cannot be computed with, or null.</summary>
+    [Id(21)]
+    internal string? Refusal { get; init; }
+
     /// <inheritdoc/>
     public override string ToString()
     {
         var kind = Kind switch
         {
+            _ when Refusal is not null => $"unclear. {Refusal}",
             _ when IsFreeText => "free text",
             ColumnKind.Category => $"{Categories.Count} categories",
             ColumnKind.Text => "text, not used",
@@ -69,7 +74,7 @@ public sealed record TableColumn(
             ColumnKind.Tensor => "tensor",
             _ => "number",
         };
-        var missing = Missing > 0 && Kind is ColumnKind.Number or ColumnKind.Category
+        var missing = Missing > 0 && Refusal is null && Kind is ColumnKind.Number or ColumnKind.Category
             ? string.Create(CultureInfo.InvariantCulture, $", {Missing:N0} missing")
             : "";
         return $"{(Name.Length > 0 ? Name : "(no name)")}: {kind}{missing}";

@@ -28,8 +28,10 @@ public sealed class ColumnFormTests
     [InlineData(';', "01.02.2024|3.4.2024 08:30", "Date", "2024-02-01|2024-04-03 08:30:00")]
     [InlineData(',', "15 Jan 2024|1-Feb-24|March 3, 2024|2024/04/05", "Date", "2024-01-15|2024-02-01|2024-03-03|2024-04-05")]
     [InlineData(',', "2024-01-15T08:00:00.123456789Z|2024-01-15 08:00+0530", "Date",
-        "2024-01-15 08:00:00.1234567+00:00|2024-01-15 08:00:00+05:30")]
+        "2024-01-15 08:00:00.123456789+00:00|2024-01-15 08:00:00+05:30")]
     [InlineData(',', "1.2.10|2024.1.2|2024-02-30", "Text", "1.2.10|2024.1.2|2024-02-30")]
+    [InlineData(',', "536365|536366|C536379", "Text", "536365|536366|C536379")]
+    [InlineData(',', "12|14|12a|3|PC 17", "Text", "12|14|12a|3|PC 17")]
     public void Column_ThatSettlesItsForm_IsRead(char separator, string values, string kind, string plain)
     {
         var form = Decide(separator, null, values)[0];
@@ -50,6 +52,9 @@ public sealed class ColumnFormTests
     [InlineData(',', "1|2|oops", "StrayText", 3)]
     [InlineData(';', "1.5|2,5", "StrayText", 2)]
     [InlineData(',', "15/01/2024|01/15/2024", "StrayText", 2)]
+    [InlineData(',', "1|2|5 kg", "StrayText", 3)]
+    [InlineData(',', "1|#REF!", "BrokenCell", 2)]
+    [InlineData(',', "#UNCALCULATED!|#UNCALCULATED!", "BrokenCell", 1)]
     public void Column_WithTwoMeanings_NamesTheValue(char separator, string values, string kind, int line)
     {
         var doubt = Decide(separator, null, values)[0].Doubt!;
@@ -94,12 +99,52 @@ public sealed class ColumnFormTests
     }
 
     [Theory]
-    [InlineData("Total,3378.8,102", true)]
-    [InlineData(";\"Summe:\";5", true)]
-    [InlineData("Grand Total", true)]
-    [InlineData("Total Recall,1990", false)]
-    [InlineData("7,Total,1990", false)]
-    public void TotalsRow_IsKnownByItsLabel(string row, bool isTotals) => Assert.Equal(isTotals, TotalsRow.Is(row));
+    [InlineData("12345678901234567.89|0.01", "(19, 2)")]
+    [InlineData("9007199254740993|1.5", "(17, 1)")]
+    [InlineData("99999999999999.99|0.125", "(17, 3)")]
+    [InlineData("0.1234567890123456789", "(20, 19)")]
+    [InlineData("$12,345,678,901,234,567.89", "(19, 2)")]
+    [InlineData("0.30000000000000004|1.234567890123456789e+00|1.50000000000000000000", "")]
+    [InlineData("0.30000000000000004|1234.5678901234567|1.50000000000000000000", "")]
+    public void Numbers_ThatADoubleWouldRound_GetTheirDigits(string values, string digits) =>
+        Assert.Equal(digits, $"{Decide(',', null, values)[0].Digits}");
+
+    [Theory]
+    [InlineData("1.1|1.10", "Id")]
+    [InlineData("1E5|100000", "Id")]
+    [InlineData("12|1.5", "Number")]
+    public void TextCells_AreNumbers_OnlyIfThatKeepsTheirText(string values, string kind)
+    {
+        var survey = new ColumnSurvey();
+        foreach (var value in values.Split('|'))
+            survey.SeeTextCell(Encoding.UTF8.GetBytes(value), 1);
+
+        Assert.Equal(kind, $"{ColumnForm.Decide([survey], (byte)',', false, null)[0].Kind}");
+    }
+
+    [Theory]
+    [InlineData("10:00 PM|09:00:00 am|23:15", "TimeOfDay")]
+    [InlineData("23:10:00|37:15:00", "Duration")]
+    [InlineData("23:10:00|45", "None")]
+    [InlineData("16:9|4:3", "None")]
+    public void Column_OfHoursAndMinutes_IsKnown(string values, string clock) =>
+        Assert.Equal(clock, $"{Decide(',', null, values)[0].Clock}");
+
+    [Theory]
+    [InlineData("24:00:00", "1.00:00:00")]
+    [InlineData("37:15", "1.13:15:00")]
+    [InlineData("-0:30:00.5", "-00:30:00.5000000")]
+    [InlineData("1.13:15:00", "1.13:15:00")]
+    [InlineData("45", "")]
+    [InlineData("1:75", "")]
+    public void Duration_BeginsWithItsHours(string text, string duration) => Assert.Equal(duration, $"{PlainValues.Duration(text)}");
+
+    [Theory]
+    [InlineData("Y", true)]
+    [InlineData("n", false)]
+    [InlineData("FALSE", false)]
+    [InlineData("unknown", null)]
+    public void Boolean_HasSeveralSpellings(string text, bool? value) => Assert.Equal(value, PlainValues.Boolean(text));
 
     private static string? Plain(ColumnForm form, string values) =>
         values.Split('|').Select(value => form.ToPlain(Encoding.UTF8.GetBytes(value))).ToList() is var all && all.Contains(null)

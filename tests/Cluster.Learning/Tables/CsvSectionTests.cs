@@ -15,7 +15,7 @@ public sealed class CsvSectionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Sections_GiveTheRowsWarningsAndErrorsOfOneReader(bool hasOddRows)
+    public void Sections_GiveTheRowsAndErrorsOfOneReader(bool hasOddRows)
     {
         var random = new MersenneTwister(1);
         for (var run = 0; run < 300; run++)
@@ -32,14 +32,17 @@ public sealed class CsvSectionTests
         }
     }
 
-    // The offset and line of each row, and the warnings; or the error.
+    // The offset and line of each row; or the error.
     private static List<string> Finish(byte[] text, CsvSection known)
     {
         List<string> found = [];
         try
         {
             if (known.Next is { } rest)
-                known.Parts.AddRange(CsvPart.Cut(new MemoryStream(text) { Position = rest.Offset }, "t", Dialect, rest, 9, found, Token));
+            {
+                var rows = new MemoryStream(text) { Position = rest.Offset };
+                known.Parts.AddRange(CsvPart.Cut(rows, "t", Dialect, rest, long.MaxValue, 9, found, Token).Parts);
+            }
         }
         catch (TableException e)
         {

@@ -16,6 +16,7 @@ public sealed class CsvTests
     [InlineData("Animals of 2026,,\nheight,weight,kind,\n1.5,20,cat,\n2.25,30,dog,\n3,41.5,cat,\n")]
     [InlineData("sep=;\r\nheight;weight;kind\r\n1,5;20;cat\r\n2,25;30;dog\r\n3;41,5;cat\r\n")]
     [InlineData("\"height\", \"weight\" ,\"kind\"\n \"1.5\",\"20\", cat \n\"2.25\",30,\"dog\"\n\"3\",\"41.5\",\"cat\"\n")]
+    [InlineData("height,weight,kind\n1.5,20,cat\nheight,weight,kind\n2.25,30,dog\nSubtotal,50,\n3,41.5,cat\nTotal,91.5,\n")]
     public void Table_AsPeopleSaveIt_HasTheSameValues(string text)
     {
         var table = Read(text);
@@ -71,7 +72,6 @@ public sealed class CsvTests
     [InlineData("city,2023,2024\nOslo,5,6\nRome,7,8\n", "city,2023,2024", 2)]
     [InlineData("2024-01-01,login\n2024-01-02,logout\n", "1,2", 2)]
     [InlineData("country,1/22/20,1/23/20\nPeru,1,2\n", "country,1/22/20,1/23/20", 1)]
-    [InlineData("a,b,c\n1,2\n3,4\n", "a,b,c", 2)]
     [InlineData("1,,\n2,3,4\n5,6,7\n", "1,2,3", 3)]
     public void Header_IsFound(string text, string names, int rows)
     {
@@ -96,38 +96,42 @@ public sealed class CsvTests
     [InlineData("a,b,c\n1,2,3\n4,5,6\nSource: the zoo\n", "Line 4 of table.csv has 1 field")]
     [InlineData("id,name,amount\n1,tea,1,234\n2,jam,2,345\n", "Line 2 of table.csv has 4 fields; the table has 3 columns")]
     [InlineData("a,b\n1,01/02/2024\n", "'01/02/2024' in line 2 of table.csv, and no other date tells")]
-    [InlineData("", "no rows")]
+    [InlineData("a,b,c\n1,2,3\n4,5,6\n7,8", "Line 4 of table.csv has 2 fields")]
+    [InlineData("id,note,n\n1,said \"a, b\" ok,2\n", "Line 2 of table.csv has 4 fields")]
+    [InlineData("a,b\n1,$5\n2,€5\n", "'€5' in line 3 of table.csv, whose unit differs")]
+    [InlineData("a,b\n1,\"1,5\"\n2,\"2,5\"\n", "--decimal")]
+    [InlineData("a,b\nx,9\ny,100\nz,20\nw,pending\n", "'pending' in line 5")]
+    [InlineData("a,b\n1,2\n2,3\n3,#REF!\n", "'#REF!' in line 4")]
+    [InlineData("", "table.csv is empty")]
     public void Fault_OfTheFile_IsNamedWithItsLine(string text, string message) =>
         Assert.Contains(message, Assert.Throws<TableException>(() => Read(text)).Message);
 
     [LongTheory]
-    [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "The last row of table.csv (line 4) looks like a row of totals")]
-    [InlineData("a,b,c\n1,2,3\n4,5\n6,7,8\n", "Line 3 of table.csv has 2 fields")]
-    [InlineData("a,b\n1,$5\n2,€5\n", "'€5' in line 3 of table.csv, whose unit differs")]
-    [InlineData("a,b\n1,\"1,5\"\n2,\"2,5\"\n", "Give the decimal sign")]
-    [InlineData("a,b\n1,2025-01-01\n", "holds dates")]
-    [InlineData("name,\nAda,Oslo\nBo,Rome\n", "Line 1 of table.csv is skipped as a title")]
-    [InlineData("name,city,\nAda,Oslo,x\nBo,Rome,y\n", "Line 1 of table.csv is skipped as a title")]
-    [InlineData("Staff\nname,city,job,\nAda,Oslo,cook,x\nBo,Rome,vet,y\n", "Line 2 of table.csv is skipped as a title")]
-    [InlineData("Ada,\nBo,2\nCy,3\n", "Line 1 of table.csv is skipped as a title")]
-    public void Table_ThatMayBeMeantOtherwise_IsReadWithAWarning(string text, string warning)
-    {
-        var warnings = new List<string>();
-        Read(text, bytes: 1, warnings: warnings);
-        Assert.Contains(warning, Assert.Single(warnings));
-    }
+    [InlineData(1)]
+    [InlineData(12)]
+    [InlineData(1000)]
+    public void Totals_AreLeftOut_WhereverThePartsEnd(long bytes) =>
+        Assert.Equal([1, 2, 4, 5], Read("a,b\nx,1\ny,2\nSubtotal,3\nz,4\nTotal,5\nGrand Total,12\n", bytes: bytes).Values[1]);
+
+    [LongTheory]
+    [InlineData("  57.80   21.50  115.60\n   1.00    2.50    3.00\n", 3)]
+    [InlineData("x y\n1.5 2\n2.5 3\n", 2)]
+    [InlineData("phone number\n555 1234\n555 4321\n", 1)]
+    [InlineData("1 234.5\n2 345.5\n", 1)]
+    public void Numbers_ThatAreAlignedWithSpaces_AreColumns(string text, int columns) =>
+        Assert.Equal(columns, Read(text, new CsvSettings { ReadsAlignedNumbers = true }).Columns.Length);
+
+    [LongTheory]
+    [InlineData("r,n\nNA,1\nDE,2\n,3\n", 1.0)]
+    [InlineData("r,n\nNA,1\nDE,2\n?,3\n", double.NaN)]
+    public void NA_BesideEmptyCells_IsACategory(string text, double code) => Assert.Equal([code, 0, double.NaN], Read(text).Values[0]);
 
     [LongTheory]
     [InlineData("Staff,\nname,age\nAda,31\n")]
     [InlineData("Staff,\n,\nname,city\nAda,Oslo\n")]
     [InlineData("Staff\nname,city\nAda,Oslo\n")]
     [InlineData("Staff,,\nname,city,job\nAda,Oslo,cook\n")]
-    public void Title_ThatIsClearlyOne_IsSkippedWithoutAWarning(string text)
-    {
-        var warnings = new List<string>();
-        Assert.Equal("name", Read(text, warnings: warnings).Columns[0].Name);
-        Assert.Empty(warnings);
-    }
+    public void Title_ThatIsClearlyOne_IsSkipped(string text) => Assert.Equal("name", Read(text).Columns[0].Name);
 
     [LongFact]
     public void Categories_ThatAreNearlyAllDifferent_GetAWarning()
@@ -197,22 +201,26 @@ public sealed class CsvTests
         Assert.Equal(expected, NumberText.TryParse(Encoding.UTF8.GetBytes(text), decimalComma, out var number) ? number : null);
 
     private static (SourceColumn[] Columns, double[][] Values) Read(
-        string text, CsvSettings? settings = null, long bytes = long.MaxValue, List<string>? warnings = null)
+        string text, CsvSettings? settings = null, long bytes = long.MaxValue)
     {
         settings ??= new CsvSettings();
         var file = Encoding.UTF8.GetBytes(text);
         var (dialect, start) = CsvDetection.Detect(file, settings, "table.csv");
-        var parts = CsvPart.Cut(new MemoryStream(file[(int)start.Offset..]), "table.csv", dialect, start, bytes, warnings ?? [], default);
+        var parts = CsvPart.Cut(Rows(start.Offset), "table.csv", dialect, start, long.MaxValue, bytes, [], default).Parts;
+        var totals = CsvPart.RemoveTotals(parts, dialect.Rows(Rows(start.Offset), start.Line, "table.csv"), default);
+        dialect = dialect with { TotalsLines = totals };
 
         // Merge in reverse, because silos can respond in any order.
         var profile = (TableProfile)parts.Select((part, number) => (Partial)TableProfile.Of(number, 0, Block(part).Profile()))
             .Reverse().Aggregate((one, other) => one.Merge(other));
         var columns = SourceColumns.Decide(dialect.Names, profile, [new("table.csv", dialect.Separator, settings.DecimalComma)], settings);
-        warnings?.AddRange(columns.Select(column => column.Warning).OfType<string>());
+        if (Array.Find(columns, column => column.Refusal is not null) is { } unclear)
+            throw new TableException(unclear.Refusal!);
         var loaded = parts.ConvertAll(part => Block(part).Load(columns));
         return (columns, [.. columns.Select((_, column) => loaded.SelectMany(values => values[column]).ToArray())]);
 
-        CsvBlock Block(CsvPart part) =>
-            new(new MemoryStream(file[(int)part.Offset..]), "table.csv", dialect, settings, 0, part.Line, part.Rows);
+        MemoryStream Rows(long offset) => new(file[(int)offset..]);
+
+        CsvBlock Block(CsvPart part) => new(Rows(part.Offset), "table.csv", dialect, settings, 0, part.Line, part.Rows);
     }
 }

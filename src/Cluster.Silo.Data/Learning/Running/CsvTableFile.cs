@@ -23,16 +23,17 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         if (JsonText.IsJson(file.Path))
         {
             var names = JsonText.Names(Open, file.Path, cancellationToken);
+            var records = new CsvDialect((byte)',', HasHeader: true, names) { Syntax = RowSyntax.TrustedQuotes, HasOnlyData = true };
             return names.Length > 0
-                ? new CsvTableFile(file, new CsvDialect((byte)',', HasHeader: true, names), new CsvStart(0, 1))
-                : throw new TableException($"{file.Path} has no rows.");
+                ? new CsvTableFile(file, records, new CsvStart(0, 1))
+                : throw new TableException($"{file.Path} is empty: it has no rows.");
         }
 
         using var text = Open();
         var sample = new byte[CsvDetection.SampleBytes];
         var length = text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false);
         if (text is WorkbookText)
-            settings = settings with { Separator = (byte)',' };
+            settings = settings with { Separator = (byte)',', Quoting = true };
         var (dialect, start) = CsvDetection.Detect(sample.AsSpan(0, length), settings, file.Path);
         return new CsvTableFile(file, dialect, start);
 
@@ -45,25 +46,33 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         return new(File.Path, Dialect.Separator, hasFixedDecimalPoint ? false : settings.DecimalComma);
     }
 
-    public override IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken)
-    {
-        // This pass reads all rows, so later ones need not validate them. JSON was validated when its names were read.
-        using var text = IsJson ? OpenRows(0) : File.Format.Validate(OpenRows(Start.Offset), File.Path, () => Start.Line - 1);
-        warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
-        // A compressed or transcoded file is not seekable, so it forms one part.
-        return CsvPart.Cut(text, File.Path, Dialect, Start, IsOnePart ? null : bytes, warnings, cancellationToken)
-            .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
-    }
+    public override (TableFile, IEnumerable<RowRange>) Cut(long bytes, List<string> warnings, CancellationToken cancellationToken) =>
+        Cut(new CsvSection([], Start), bytes, warnings, cancellationToken);
 
     /// <summary>Splits the file into parts, continuing after the parts that are already known.</summary>
-    public IEnumerable<RowRange> Cut(CsvSection known, long bytes, List<string> warnings, CancellationToken cancellationToken)
+    public (TableFile, IEnumerable<RowRange>) Cut(CsvSection known, long bytes, List<string> warnings, CancellationToken cancellationToken)
     {
-        var ranges = known.Parts.Select(part => new RowRange(part.Offset, part.Line, part.Rows));
-        if (known.Next is { } rest)
-            return ranges.Concat((this with { Start = rest }).Cut(bytes, warnings, cancellationToken));
+        List<CsvPart> parts = [.. known.Parts];
         if (Dialect.Warning is { } warning)
             warnings.Add(warning);
-        return ranges;
+        if (known.Next is { } rest)
+        {
+            // This pass reads all rows, so later ones need not validate them. JSON was validated when its names were read.
+            using var text = IsJson ? OpenRows(0) : File.Format.Validate(OpenRows(rest.Offset), File.Path, () => rest.Line - 1);
+            // A compressed or transcoded file is not seekable, so it forms one part.
+            var partBytes = IsOnePart ? (long?)null : bytes;
+            parts.AddRange(CsvPart.Cut(text, File.Path, Dialect, rest, long.MaxValue, partBytes, warnings, cancellationToken).Parts);
+        }
+
+        long[] totals = [];
+        if (parts.Exists(part => part.HasLabel))
+        {
+            using var text = OpenRows(Start.Offset);
+            totals = CsvPart.RemoveTotals(parts, Dialect.Rows(text, Start.Line, File.Path), cancellationToken);
+        }
+
+        var ranges = parts.Select(part => new RowRange(part.Offset, part.Line, part.Rows));
+        return (this with { Dialect = Dialect with { TotalsLines = totals } }, ranges);
     }
 
     public override (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings)
@@ -87,7 +96,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     public override string PlaceOf(RowRange range, long row)
     {
         using var text = OpenRows(range.Position);
-        var reader = new CsvTokenizer(text, Dialect.Separator, range.Line, syntax: Dialect.Syntax);
+        var reader = Dialect.Rows(text, range.Line, File.Path);
         for (var next = 0; next <= row && reader.Read(); next++)
         {
         }
@@ -116,5 +125,8 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         : IsJson ? new JsonText(() => OpenText(File, 0), File.Path, Names) : OpenText(File, offset);
 
     private CsvBlock Block(TablePart part, CsvSettings settings, Stream text) =>
-        new(text, File.Path, Dialect, settings, part.File, part.Range.Line, part.Range.Rows);
+        new(text, File.Path, Dialect, settings, part.File, part.Range.Line, part.Range.Rows)
+        {
+            IsWorkbook = File.Format.Container == TextContainer.Workbook && !Dialect.IsEdgeList,
+        };
 }

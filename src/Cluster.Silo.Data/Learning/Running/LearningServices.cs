@@ -113,9 +113,13 @@ internal sealed partial class LearningServices(
         // A file may be missing on one machine only.
         if (failure is ResultException or LearningFailedException or MessageTooLargeException)
             return failure.Message;
+        if (failure is InputException { InnerException: TableException { Option: not null } unclear })
+            return TrainingOptions.Explain(unclear);
         if (failure is InputException or StoreException)
             return $"{failure.Message} (on silo {silo.Name})";
-        if (failure is TableException or InvalidCellException)
+        if (failure is TableException fault)
+            return TrainingOptions.Explain(fault);
+        if (failure is InvalidCellException)
             return failure.Message;
 
         // Trainers reject settings and data with these types, but a bug throws them too.

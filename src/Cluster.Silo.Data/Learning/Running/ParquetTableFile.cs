@@ -15,8 +15,10 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
     public static ParquetTableFile Open(InputFile file) =>
         Read(file, reader => new ParquetTableFile(file, [.. reader.Schema.Fields.Select(field => field.Name)]));
 
-    public override IEnumerable<RowRange> Cut(
-        long bytes, List<string> warnings, CancellationToken cancellationToken) => Read(File, reader =>
+    public override (TableFile, IEnumerable<RowRange>) Cut(long bytes, List<string> warnings, CancellationToken cancellationToken) =>
+        (this, RowGroups());
+
+    private List<RowRange> RowGroups() => Read(File, reader =>
     {
         var (ranges, first) = (new List<RowRange>(), 1L);
         foreach (var (number, group) in reader.RowGroups.Index().Where(group => group.Item.RowCount > 0))

@@ -123,7 +123,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
 
     private int[] DatesAmong(int[] columns) => Array.FindAll(columns, column => source.Columns[column].IsDate) is [_, ..] dates
         ? [.. dates.Except(_empty)]
-        : throw new TableException(string.Join(' ', columns.Select(column => source.Columns[column].Warning).OfType<string>()
+        : throw new TableException(string.Join(' ', columns.Select(column => source.Columns[column].Refusal).OfType<string>()
             .Prepend("The DateEncoder (--dates) finds no column of dates. Write dates as 2025-01-31, or remove the step.")));
 
     private async Task<Preparation> FitNumbersAsync(Preparation numbers, IReadOnlyList<PipelineStep> steps)

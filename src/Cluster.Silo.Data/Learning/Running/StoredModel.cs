@@ -68,7 +68,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         return source.Columns[index].Kind is not (SourceColumnKind.Text or SourceColumnKind.RowNames)
             ? index
             : throw new TableException(
-                source.Columns[index].Warning
+                source.Columns[index].Refusal
                 ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different strings in this table.");
     }
 
@@ -88,8 +88,8 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         var index = Find(source, name);
         var column = source.Columns[index];
         var mismatch = column.Kind == SourceColumnKind.Number ? Names.DateMismatch(name, column.IsDate) : null;
-        // A column with a warning is refused with that warning, which names the line.
-        foreach (var text in column.Warning is null ? column.Categories : [])
+        // An unclear column has its own refusal, which names the line.
+        foreach (var text in column.Refusal is null ? column.Categories : [])
         {
             if (FeatureText.TryNumber(text, out var number, out var isDate) && !double.IsNaN(number))
                 mismatch ??= Names.DateMismatch(name, isDate);
@@ -100,9 +100,9 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     // Parses each category of a column as a number. Returns null if the column is not categorical.
     private static double[]? AsNumbers(SourceColumn column) => column.Kind != SourceColumnKind.Category ? null : Array.ConvertAll(
         column.Categories,
-        text => column.Warning is null && FeatureText.TryNumber(text, out var number) ? number : throw new TableException(
+        text => column.Refusal is null && FeatureText.TryNumber(text, out var number) ? number : throw new TableException(
             $"Column '{column.Name}' held numbers when the model was trained, and does not in this table. "
-            + (column.Warning ?? $"It has '{text}'.")));
+            + (column.Refusal ?? $"It has '{text}'.")));
 
     // The numeric value of each known category, or NaN. A number column has no long IDs, and its 7 matches 007 only if 7 is unknown.
     private static double[] NumbersOf(string name, string[] known)

@@ -25,7 +25,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>The Hive partition columns, whose values come from folder names. They follow the files' columns.</summary>
     public string[] Partitions { get; init; } = [];
 
-    /// <summary>Warnings about the files. Each column has its own warning.</summary>
+    /// <summary>Warnings about edge lists, images and sounds. Each column has its own warning.</summary>
     public string[] Warnings { get; init; } = [];
 
     /// <summary>How many rows the table has.</summary>
@@ -49,6 +49,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             [.. options.Categories])
         {
             DayFirst = options.DayFirst,
+            Quoting = options.Quoting,
+            ReadsAlignedNumbers = true,
             Texts = [.. options.Texts],
             NotMissing = [.. options.NotMissing],
             UnclearAsStrings = options.UnclearAsStrings,
@@ -70,10 +72,9 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
         foreach (var (number, known) in (await CutWork.RunAsync(files, partBytes, workers, cancellationToken)).Index())
         {
-            var file = files[number];
-            var ranges = known is null
-                ? file.Cut(partBytes, warnings, cancellationToken)
-                : ((CsvTableFile)file).Cut(known, partBytes, warnings, cancellationToken);
+            var (file, ranges) = known is null
+                ? files[number].Cut(partBytes, warnings, cancellationToken)
+                : ((CsvTableFile)files[number]).Cut(known, partBytes, warnings, cancellationToken);
             foreach (var range in ranges)
             {
                 parts.Add(new TablePart(number, range, rows));
@@ -100,7 +101,6 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public long Size(int columns) => Math.Max(Files.Sum(file => file.File.Length), Rows * columns * sizeof(double));
 
     /// <summary>Returns the table with the columns inferred from the profile of all rows.</summary>
-    /// <exception cref="TableException">A column's type is ambiguous.</exception>
     public TableSource With(TableProfile profile) =>
         this with { Columns = SourceColumns.Decide(Names, profile, [.. Files.Select(file => file.Surveyed(Settings))], Settings) };
 
@@ -112,11 +112,20 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             IsDate = column.IsDate,
             IsFreeText = column.IsFreeText,
             Warning = column.Warning,
+            Refusal = RefusalOf(column),
         })])
     {
         FileWarnings = Warnings,
         Files = Array.ConvertAll(Files, file => file.File.Path),
     };
+
+    /// <summary>Refuses to compute with columns that have no clear meaning.</summary>
+    /// <exception cref="TableException">One of them has none.</exception>
+    public void ThrowIfUnclear(Func<string, bool> isUsed)
+    {
+        if (Columns.Where(column => isUsed(column.Name)).Select(RefusalOf).FirstOrDefault(refusal => refusal is not null) is { } first)
+            throw new TableException(first);
+    }
 
     /// <summary>The warnings about the files, and about the columns that are not dropped.</summary>
     public string[] WarningsWithout(IReadOnlyList<string> dropped) =>
@@ -181,6 +190,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         return Media?.FilesOf(part.Range)[row - part.FirstRow].Path ?? Files[part.File].PlaceOf(part.Range, row - part.FirstRow);
     }
 
+    private string? RefusalOf(SourceColumn column) => Settings.UnclearAsStrings ? null : column.Refusal;
+
     private static IEnumerable<InputFile> List(ReadTask task, StoreInputs stores, CancellationToken cancellationToken)
     {
         var listed = InputListing.ListTable(task.Paths, stores, cancellationToken);
@@ -238,8 +249,10 @@ internal abstract record TableFile(InputFile File, string[] Names)
 
     /// <summary>
     /// Cuts the file into ranges that can be read alone, of about <paramref name="bytes"/> each where the format allows it.
+    /// Also returns the file with what this has shown about its rows.
     /// </summary>
-    public abstract IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken);
+    public abstract (TableFile File, IEnumerable<RowRange> Ranges) Cut(
+        long bytes, List<string> warnings, CancellationToken cancellationToken);
 
     /// <summary>Profiles the columns of a part.</summary>
     public abstract (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings);

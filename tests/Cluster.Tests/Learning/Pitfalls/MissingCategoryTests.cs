@@ -76,18 +76,18 @@ public sealed class MissingCategoryTests(SharedLearningCluster shared) : Pitfall
     }
 
     [LongFact]
-    public async Task Marker_InAFeature_IsReported_AndMeansTheSameInEveryPrediction()
+    public async Task Marker_InAFeature_MeansTheSameInEveryPrediction()
     {
         var file = Write(Enumerable.Range(0, 40).Select(i => (i % 4) switch { 0 => "NA,9.5", 1 => ",5.5", _ => "EU,1.5" }).Prepend("r,y"));
         var parquet = Path.Combine(Folder, "regions.parquet");
         await ParquetSerializer.SerializeAsync([new { r = "NA" }], parquet, cancellationToken: Token);
 
-        var merged = await FitAsync(new Pipeline(new OneHotEncoder(), new LinearRegression()), await ReadAsync(file));
+        var table = await Client.Learning.ReadAsync(file, new TableOptions { MissingValues = ["NA"] }, Token);
+        var merged = await FitAsync(new Pipeline(new OneHotEncoder(), new LinearRegression()), table);
         await Client.Models.PublishAsync("merged", merged, Token);
         var served = await Client.Models.PredictAsync("merged", new { r = "NA" }, Token);
-        await FitAsync(file, "--target y --model tree --not-missing NA --publish apart");
+        await FitAsync(file, "--target y --model tree --publish apart");
 
-        Assert.Matches("'NA'.*column 'r'.*--not-missing", Assert.Single(merged.Report.Warnings));
         Assert.Equal(["r=EU", "r=(missing)"], merged.Report.Features);
         Assert.Equal(7.5, served.Number!.Value, 1e-9);
         Assert.Empty(served.Warnings);

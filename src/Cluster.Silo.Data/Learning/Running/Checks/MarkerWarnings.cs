@@ -20,8 +20,8 @@ internal static class MarkerWarnings
         return string.Join(" and ", steps);
     }
 
-    /// <summary>Warns of markers that may be a class, or that fill a tenth of a column.</summary>
-    public static IEnumerable<string> Of(TableSource source, Preparation features, TargetColumn? target, bool isClassifier)
+    /// <summary>Warns that rows are left out for a marker in the target, if it may be a class or fills a tenth of the column.</summary>
+    public static IEnumerable<string> Of(TableSource source, TargetColumn? target, bool isClassifier)
     {
         var labels = target is null ? null : source.Columns[target.Index];
         if (labels is { Markers: [var marker, ..] } && (isClassifier || IsCommon(labels)))
@@ -30,14 +30,6 @@ internal static class MarkerWarnings
                 + "The model does not learn from these rows. "
                 + (isClassifier ? $"If it is a class, {Remedy(labels, marker, source.Settings)}. " : "If it means 0, write 0. ")
                 + "Otherwise declare it as missing (TableOptions.MissingValues, --missing).";
-        }
-
-        var marked = features.Categories.Select(category => source.Columns[category.Index]).Where(IsCommon).ToList();
-        if (marked.Count > 0)
-        {
-            yield return $"{Quote(marked.SelectMany(column => column.Markers).Distinct())} is read as missing, like an empty cell, in a "
-                + $"tenth or more of column {Quote(marked.Select(column => column.Name))}. Declare it as a value "
-                + "(TableOptions.NotMissing, --not-missing) or as missing (TableOptions.MissingValues, --missing).";
         }
 
         bool IsCommon(SourceColumn column) => column.Marked * 10 >= source.Rows;

@@ -32,8 +32,8 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
 
         foreach (var column in inputs.Columns.Where((_, i) => !inputs.AreTexts[i]).Select(column => source.Columns[column.Index]))
         {
-            if (column is { Kind: SourceColumnKind.Text } or { Kind: SourceColumnKind.Category, Warning: not null })
-                throw new TableException($"The model takes numbers from column '{column.Name}'. {column.Warning ?? "It holds strings."}");
+            if (column is { Kind: SourceColumnKind.Text } or { Refusal: not null })
+                throw new TableException($"The model takes numbers from column '{column.Name}'. {column.Refusal ?? "It holds strings."}");
         }
         return inputs;
 

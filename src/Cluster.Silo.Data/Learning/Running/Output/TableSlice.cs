@@ -46,7 +46,7 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
     private static IEnumerable<TableSlice> Cut(CsvTableFile file, TablePart part, int bytes)
     {
         using var text = file.OpenRows(part.Range.Position);
-        var reader = new CsvTokenizer(text, file.Dialect.Separator, part.Range.Line, file.File.Path);
+        var reader = file.Dialect.Rows(text, part.Range.Line, file.File.Path);
         for (int first = 0, rows; first < part.Range.Rows; first += rows)
         {
             var (lines, firstLine) = (new MemoryStream(), reader.NextLine);
@@ -72,7 +72,7 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
     private Cells[] ReadCsv(CsvTableFile file, NamedColumn[] columns)
     {
         using var text = file.OpenRows(Part.Range.Position);
-        var reader = new CsvTokenizer(text, file.Dialect.Separator, Part.Range.Line, file.File.Path);
+        var reader = file.Dialect.Rows(text, Part.Range.Line, file.File.Path);
         var values = Array.ConvertAll(columns, _ => new string?[Part.Range.Rows]);
         for (var row = 0; row < Part.Range.Rows; row++)
         {

@@ -14,6 +14,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var estimator = (Estimator)steps[^1];
         var table = await learner.OpenAsync(workers, task.Train);
         var source = table.Source;
+        source.ThrowIfUnclear(name => !task.Train.Dropped.Contains(name));
         table = source.Media?.ForTraining(table, steps, task.Target) ?? table;
         (TargetColumn? Column, string[] Classes) target = (null, []);
         if (estimator is not UnsupervisedEstimator)
@@ -83,7 +84,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         });
         report = reducers.Describe(report);
         var warnings = TextPreparer.Warnings(source, features)
-            .Concat(MarkerWarnings.Of(source, features, target.Column, estimator.IsClassifier))
+            .Concat(MarkerWarnings.Of(source, target.Column, estimator.IsClassifier))
             .Concat(TrainingWarnings.OfSpellings(target.Classes, names.Categories))
             .Concat(suspects);
         report = report with { Warnings = [.. report.Warnings, .. warnings] };

@@ -31,6 +31,7 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
             table = table with { Rows = [await Task.Run(folder.ByName, cancellationToken)] };
         }
 
+        table.Source.ThrowIfUnclear(name => rows.Selections.Any(selection => name == selection.By || name == selection.Column));
         foreach (var selection in rows.Selections)
         {
             var part = selection switch
