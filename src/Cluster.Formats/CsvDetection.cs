@@ -13,6 +13,9 @@ internal static partial class CsvDetection
 
     private const int SampleRows = 1000;
 
+    /// <summary>A first field with this many words is a title, not the name of a column.</summary>
+    private const int TitleWords = 3;
+
     /// <summary>Returns the dialect and the start of the data rows.</summary>
     /// <param name="sample">The first bytes of the text, at most <see cref="SampleBytes"/>.</param>
     /// <param name="settings">The user's options.</param>
@@ -181,6 +184,7 @@ internal static partial class CsvDetection
     // "name," above "Ada,Oslo" has the same form as "Staff," above "name,city". Only a name above typed values proves a header.
     private static bool MayNotBeTitle(Row title, List<Row> table, int width, CsvSettings settings) =>
         title.Next.Line == table[0].Start.Line && title.Fields.Length >= width && title.Fields[..(width - 1)].All(field => field.Length > 0)
+        && title.Fields[0].Count((byte)' ') < TitleWords - 1
         && !(HasHeader(table[0].Fields, table[1..], settings)
             && Enumerable.Range(0, width).Any(column => UsualKind(table[1..], column, settings) != ValueKind.Text));
 

@@ -50,10 +50,8 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
     }
 
     [Theory]
-    [InlineData("total.csv", "totals")]
-    [InlineData("total.xlsx", "totals")]
-    [InlineData("sheets.xlsx", "not 'South'")]
-    [InlineData("formulas.xlsx", "formulas that no spreadsheet has calculated")]
+    [InlineData("sheets.xlsx", "Choose among 'North', 'South'")]
+    [InlineData("formulas.xlsx", "#UNCALCULATED!")]
     [InlineData("units-row.csv", "line 2")]
     [InlineData("fenced.csv", "Line 7")]
     [InlineData("windows.csv", "UTF-8")]
@@ -68,7 +66,7 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
         [
             await SaidAsync(async () => (await QueryAsync($"FROM '{path}'")).Warnings),
             await SaidAsync(async () => (await cluster.Client.Data.ReadCsv<Sale>(path).WriteJsonAsync(output.File("out"), Token)).Warnings),
-            await SaidAsync(async () => (await cluster.Client.Learning.ReadAsync(path, null, Token)).Warnings),
+            await SaidAsync(async () => [$"{(await cluster.Client.Learning.ReadAsync(path, null, Token)).Schema}"]),
         ];
 
         Assert.All(said, text => Assert.Contains(word, text, StringComparison.OrdinalIgnoreCase));

@@ -48,13 +48,13 @@ public sealed class SqlReadingTests(RefereedCluster cluster) : IDisposable
                 ['Oslo', '123', 7, None]]:
                 book.active.append(row)
             book.create_sheet('Notes').append(['draft'])
+            book['Notes'].sheet_state = 'hidden'
             book.save('sales.xlsx')
             """);
 
         var table = await AskAsync("FROM 'sales.xlsx' ORDER BY sales.city");
 
         Assert.Equal([["Köln, \"K\"", "050", 1.234, new DateOnly(2024, 2, 1)], ["Oslo", "123", 7.0, null]], table.Rows);
-        Assert.Contains("'Notes'", Assert.Single(table.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]

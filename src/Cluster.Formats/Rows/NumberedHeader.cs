@@ -7,12 +7,12 @@ internal static class NumberedHeader
 {
     private const int FewRows = 2;
 
-    /// <summary>Whether a row has ascending years, as in <c>city,2020,2025</c>, and the next row does not.</summary>
+    /// <summary>Whether a row has years, as in <c>2023,2024</c> or <c>city,2020,2025</c>, and the next row does not.</summary>
     public static bool HasYears(byte[][] first, byte[][] next)
     {
         var years = Numbers(first);
-        return years.Count > 1 && years.TrueForAll(IsYear) && years.Zip(years.Skip(1)).All(pair => pair.First < pair.Second)
-            && !Numbers(next).TrueForAll(number => number is >= 1800 and <= 2200);
+        var isSeries = CountsUp(years) || (!NumberText.IsNumber(first[0]) && years.TrueForAll(year => year % 5 == 0));
+        return years.Count > 1 && isSeries && AreYears(years) && !Numbers(next).TrueForAll(number => number is >= 1800 and <= 2200);
     }
 
     /// <summary>Whether a row that could be data stands out from the rows below it, as pandas' header <c>,0,1,2</c> does.</summary>
@@ -25,8 +25,8 @@ internal static class NumberedHeader
         // Only a header leaves the corner above an index empty.
         if (first[0].Length == 0 && first.Skip(1).All(field => field.Length > 0) && data.TrueForAll(row => row[0].Length > 0))
             return true;
-        if (numbers is [var year] && IsYear(year))
-            return data.TrueForAll(row => Numbers(row).TrueForAll(number => number < year / 2 || number > year * 2));
+        if (AreYears(numbers))
+            return !data.Exists(row => row.Any(field => NumberText.TryParse(field, false, out var number) && number is > 1000 and < 4000));
         if (numbers is not [0 or 1, _, ..] || !CountsUp(numbers) || CountsUp(Numbers(data[0])))
             return false;
 
@@ -36,7 +36,8 @@ internal static class NumberedHeader
             data.Count > FewRows && data.TrueForAll(row => row.Length > column && Integer(row[column]) is null));
     }
 
-    private static bool IsYear(long? number) => number is >= 1900 and <= 2100;
+    private static bool AreYears(List<long?> numbers) => numbers.TrueForAll(number => number is >= 1900 and <= 2100)
+        && numbers.Zip(numbers.Skip(1)).All(pair => pair.First < pair.Second);
 
     private static bool CountsUp(List<long?> numbers) =>
         numbers.Count > 0 && numbers.Index().All(number => number.Item is not null && number.Item == numbers[0] + number.Index);

@@ -11,8 +11,8 @@ internal static partial class TotalsRow
     public const int LabelFields = 2;
 
     /// <summary>The words that begin or end a label, as a regular expression.</summary>
-    public const string Words =
-        "(sub-?|sous-)?total[es]?|totaal|sum|suma|summa|(zwischen|gesamt)?summe|(ins)?gesamt|(gesamt)?ergebnis|итого|合计|合計|总计|小计|小計";
+    public const string Words = "(sub-?|sous-)?total[es]?|totaal|sum|suma|summa|(zwischen|gesamt)?summe|(ins)?gesamt|(gesamt)?ergebnis"
+        + "|итого|合计|合計|总计|小计|小計";
 
     private const int MaxLabelLength = 64;
 

@@ -65,6 +65,7 @@ internal sealed class SourceColumns
                     Categories = [.. column.Categories.Append(CodeOrMarker).Order(StringComparer.Ordinal)],
                     Missing = column.Missing - fields.Markers[CodeOrMarker],
                     Distinct = column.Distinct + 1,
+                    KeptMarker = CodeOrMarker,
                 };
             }
 
@@ -96,7 +97,7 @@ internal sealed class SourceColumns
     // Such as 2, 4 and "more" in many rows, or the floors 1, 2 and 2B.
     private static bool AreLevels(HashSet<string>? values, ColumnSurvey all)
     {
-        var texts = values?.Where(value => !NumberText.IsNumber(Encoding.UTF8.GetBytes(value))).ToList();
+        var texts = values?.Where(value => !MissingValues.Contains(value) && !NumberText.IsNumber(Encoding.UTF8.GetBytes(value))).ToList();
         return values is not null && texts is [_, ..] && values.Count - texts.Count < ManyNumbers * texts.Count
             && (values.Count * 2 <= all.Numbers + all.Texts || texts.TrueForAll(IsLevel));
 

@@ -96,6 +96,9 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
     /// <summary>The strings that are read as missing values although the user has not declared them, such as NA.</summary>
     public string[] Markers { get; init; } = [];
 
+    /// <summary>A usual marker that is among the categories although the user has not said so, or null.</summary>
+    public string? KeptMarker { get; init; }
+
     /// <summary>How many rows have one of the <see cref="Markers"/>.</summary>
     public long Marked { get; init; }
 

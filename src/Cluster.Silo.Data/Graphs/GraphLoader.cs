@@ -46,9 +46,6 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         // Such a vertex would join all rows that lack one into a single component.
         if (Array.Find(ids, id => MissingValues.Contains(id)) is { } marker)
             yield return $"'{marker}' is read as a vertex. If it marks a missing one, say so (MissingValues; --missing).";
-        var (from, to) = (table.Source.Files[0].Names[table.From], table.Source.Files[0].Names[table.To]);
-        if (table.Source.Files[0] is CsvTableFile { Dialect.HasHeader: true } && vertices.Find(from) >= 0 && vertices.Find(to) >= 0)
-            yield return $"'{from}' and '{to}' are also vertices. If a row repeats the header, remove it.";
         var seen = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         if (Array.Find(ids, id => !seen.Add(id)) is { } second && seen.TryGetValue(second, out var first))
             yield return $"'{first}' and '{second}' are different vertices. If case does not matter, use lower() in a query.";

@@ -46,6 +46,7 @@ public sealed class RowRulesTests
     [InlineData("a,b\n1,2\n,\n\"\",\n3,4\n", "a|b 1|2 | 3|4")]
     [InlineData("item,bin,\nbolt,left,x\nnut,top,y\n", "item|bin| bolt|left|x nut|top|y")]
     [InlineData("Staff\nname,city,job,\nA,B,C,x\nD,E,F,y\n", "name|city|job| A|B|C|x D|E|F|y")]
+    [InlineData("Staff of 2024,\nname,city\nAda,Oslo\n", "name|city Ada|Oslo")]
     [InlineData("city,2020,2025\nOslo,5,6\n", "city|2020|2025 Oslo|5|6")]
     [InlineData("0,1\n1,2\n5,3\n", "1|2 0|1 1|2 5|3")]
     [InlineData("1,2,3\n7,1,9\n4,4,4\n", "1|2|3 1|2|3 7|1|9 4|4|4")]
@@ -60,7 +61,8 @@ public sealed class RowRulesTests
     [InlineData(",0,1\n0,5.5,7\n1,6.5,8\n", "|0|1 0|5.5|7 1|6.5|8")]
     [InlineData("0,1,2\n5,3,9\n0,1,2\n", "0|1|2 5|3|9 0|1|2")]
     [InlineData("0,1\n0.5,7.5\n1.5,8.5\n2.5,9\n", "0|1 0.5|7.5 1.5|8.5 2.5|9")]
-    [InlineData("city,2024\nOslo,5\nRome,7\n", "city|2024 Oslo|5 Rome|7")]
+    [InlineData("city,2024\nOslo,5.5\nRome,7\n", "city|2024 Oslo|5.5 Rome|7")]
+    [InlineData("2019,2024\n5,6\n7,8\n", "2019|2024 5|6 7|8")]
     [InlineData("name,\nAda,Oslo\nBo,Rome\n", "name| Ada|Oslo Bo|Rome")]
     public void UnclearHeader_IsRefusedUntilTheUserSays(string text, string rows)
     {

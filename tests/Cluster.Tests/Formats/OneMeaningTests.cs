@@ -92,22 +92,15 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     public async Task Numbers_ThatCannotBeAdded_AreNamed(string text, int line) =>
         Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error ?? answer.Warning, line, answer));
 
-    // A stream warns in the silo's log.
-    [LongFact]
-    public async Task RowOfTotals_IsReadWithAWarning() => Assert.All(
-        await ReadAsync<NumberRow>(["name,id,v\ntea,1,2\njam,2,3\nTotal,3,5\n"], withStream: false),
-        answer => Assert.True(answer.Values == "2|3|5" && answer.Warning?.Contains("row of totals") == true, $"{answer}"));
-
     // Pipelines and streams find the header by the names of their properties.
     [LongFact]
-    public async Task Title_ThatMayBeAHeader_IsSkippedWithAWarning()
+    public async Task Title_ThatMayBeAHeader_IsRefused()
     {
         var path = _folder.Write("t.csv", "name,\nAda,Oslo\nBo,Rome\n");
-        var query = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT count(*) FROM '{path}'"), Token);
-        var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
 
-        Assert.StartsWith($"Line 1 of {path} is skipped as a title", Assert.Single(query.Warnings));
-        Assert.Equal(query.Warnings, table.Warnings);
+        var fault = await Assert.ThrowsAsync<LearningFailedException>(() => cluster.Client.Learning.ReadAsync(path, null, Token));
+
+        Assert.StartsWith($"Line 1 of {path} may be a title", fault.Message);
     }
 
     // A stream gets its types from its properties, as a pipeline does.
@@ -198,6 +191,9 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
         var source = LearningServices.Packer.FromBytes<TableSource>(table.Selected.Source);
         var (id, v) = (source.IndexOf("id"), source.IndexOf("v"));
+        if (typeof(T) != typeof(TextRow) && table.Schema.Find("v").Refusal is { } refusal)
+            throw new LearningFailedException(refusal);
+
         var rows = Enumerable.Range(0, source.Parts.Length).Select(source.Load).SelectMany(columns => columns[id].Zip(columns[v]));
         var values = rows.OrderBy(row => row.First).Select(object? (row) => double.IsNaN(row.Second) ? null
             : source.Columns[v].Kind == SourceColumnKind.Category ? source.Columns[v].Categories[(int)row.Second]

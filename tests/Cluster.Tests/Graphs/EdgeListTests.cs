@@ -27,7 +27,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
     [InlineData("1 2\n#_tag 2\n", "1,1 2,1", "Line 2 of")]
     [InlineData("source,target,% target\n1,2,50\n", "1,1 2,1", null)]
     [InlineData("#id\tsrc\tdst\n7\t1\t2\t\n8\t2\t3\t\n", "1,1 2,1 3,1", null)]
-    [InlineData("#id\tsrc\tdst\tnote\n7\t1\t2\n8\t2\t3\tnew\n9\t3\t1\tolder\n", "1,1 2,1 3,1", "Line 2 of")]
+    [InlineData("#id\tsrc\tdst\tnote\n7\t1\t2\n8\t2\t3\tnew\n9\t3\t1\tolder\n", "1,1 2,1 3,1", null)]
     [InlineData("from to\n#a  b\n% of\n\"#\"\tb\n", "#,# #a,# b,#", "Line 3 of")]
     [InlineData("% bip unweighted\n% 3 3 3\n1 2\n2 3\n3 1\n", "-3,-3 -2,-2 -1,-1 1,-2 2,-3 3,-1", "bipartite")]
     [InlineData(Matrix + "coordinate pattern symmetric\n5 5 3\n2 1\n3 2\n4 3\n", "1,1 2,1 3,1 4,1 5,5", null)]

@@ -31,7 +31,7 @@ public sealed class GraphReadingTests(GraphCluster cluster)
     [Theory]
     [InlineData("9007199254740993,-5\n9007199254740992,0", "-5,-5\n0,0\n9007199254740992,0\n9007199254740993,-5", null)]
     [InlineData("NA,ZA\n\"a,b\",Köln", "Köln,Köln\nNA,NA\nZA,NA\n\"a,b\",Köln", "'NA' is read as a vertex")]
-    [InlineData("a,b\nsrc,dst", "a,a\nb,a\ndst,dst\nsrc,dst", "repeats the header")]
+    [InlineData("a,b\nsrc,dst", "a,a\nb,a", null)]
     [InlineData("a,b\nB,c", "B,B\na,a\nb,a\nc,B", "'B' and 'b' are different")]
     [InlineData("7,8\n007,9", "007,007\n7,7\n8,7\n9,007", "'007' is not")]
     [InlineData("1,2\n3,\n4,NULL", "1,1\n2,1\n3,3\n4,4", "missing in 2 of the rows, first in line 3")]

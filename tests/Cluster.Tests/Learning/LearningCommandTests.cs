@@ -117,18 +117,18 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     [Fact]
-    public async Task Fit_TableWithARowOfTotals_Warns()
+    public async Task Fit_TableWithARowOfTotals_LeavesItOut()
     {
         using var folder = new TemporaryFolder();
         var rows = Enumerable.Range(1, 10).Select(row => $"{(row % 2 == 0 ? "east" : "west")},{row},{10 * row}\n");
         var file = folder.Write("flats.csv", $"side,size,rent\n{string.Concat(rows)}Total,55,550\n");
-        string[] fit = ["learning", "fit", file, "--target", "rent", "--model", "ridge"];
+        var plain = folder.Write("plain.csv", $"side,size,rent\n{string.Concat(rows)}");
 
-        var (text, json) = (await RunAsync(fit), await RunAsync([.. fit, "--json"]));
+        Assert.Equal(await ScoreAsync(plain), await ScoreAsync(file));
 
-        var warning = Assert.Single(json.Document.GetProperty("warnings").EnumerateArray()).GetString()!;
-        Assert.Contains("total", warning, StringComparison.OrdinalIgnoreCase);
-        Assert.Contains($"warning: {warning}", text.Error, StringComparison.Ordinal);
+        async Task<double> ScoreAsync(string path) =>
+            (await RunAsync(["learning", "fit", path, "--target", "rent", "--model", "ridge", "--random-state", "1", "--json"])).Document
+            .GetProperty("score").GetDouble();
     }
 
     [Fact]

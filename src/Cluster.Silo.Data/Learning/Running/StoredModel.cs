@@ -176,13 +176,21 @@ internal sealed record CategoryNames(string Name, string[] Categories)
 
     public string FeatureOf(int code) => $"{Name}={(Categories[code] is "" ? "(missing)" : Categories[code])}";
 
-    /// <summary>Whether None in this column is missing. The models without <see cref="Markers"/> were trained that way.</summary>
-    public bool MissesNone(SourceColumn column) => Markers is null && column.HasUndeclaredNone && !Categories.Contains(CsvSettings.None);
+    /// <summary>
+    /// The categories of a table's column that are missing values for this model: NA if it knows other categories, and None if it has no
+    /// <see cref="Markers"/>, since such models were trained that way.
+    /// </summary>
+    public string[] MissingAmong(SourceColumn column)
+    {
+        string?[] texts =
+            [Markers is null && column.HasUndeclaredNone ? CsvSettings.None : null, Categories.Length > 0 ? column.KeptMarker : null];
+        return [.. texts.OfType<string>().Except(Categories)];
+    }
 
     /// <summary>The model's code for each category of a table's column: NaN if it is missing, and -1 if it is unknown.</summary>
     public double[] CodesOf(SourceColumn column)
     {
-        var (match, markers) = (new CategoryMatch(Categories), MissesNone(column) ? [CsvSettings.None] : Markers ?? []);
+        var (match, markers) = (new CategoryMatch(Categories), MissingAmong(column).Concat(Markers ?? []).ToList());
         return Array.ConvertAll(column.Categories, text => markers.Contains(text) ? double.NaN : match.IndexOf(text));
     }
 }

@@ -160,16 +160,14 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     public async Task Workbook_IsReadAsCsv_SheetBySheet()
     {
         var path = Sample("openpyxl.xlsx");
-        var sales = cluster.Data.ReadCsv<Sold>(path, new CsvOptions { Separator = ';', DecimalComma = true });
+        var sales = cluster.Data.ReadCsv<Sold>(path, new CsvOptions { Sheet = "Sales", Separator = ';', DecimalComma = true });
         var towns = cluster.Data.ReadCsv<Town>(path, new CsvOptions { Sheet = "Towns" });
 
         Assert.Equal(
             [new(1, "K\u00F6ln, \"Altstadt\"\nNord", 1.234m, new DateOnly(2024, 2, 1)), new Sold(2, null, null, new DateOnly(2024, 1, 15))],
             await sales.ToListAsync(Ended));
         Assert.Equal(["Bern"], await sales.Join(towns, sale => sale.Id, town => town.Id, (_, town) => town.Name).ToListAsync(Ended));
-        Assert.EndsWith(
-            "not 'Towns'. Set Sheet in CsvOptions to choose one.",
-            Assert.Single((await sales.WriteCsvAsync(_folder.File("out"), Ended)).Warnings));
+        await FailsAsync(cluster.Data.ReadCsv<Town>(path), "has several sheets with data. Choose among 'Sales', 'Towns'.");
         await FailsAsync(cluster.Data.ReadCsv<Town>(path, new CsvOptions { Sheet = "Cities" }), "has no sheet 'Cities'");
         await FailsAsync(cluster.Data.ReadText(path), "is not utf-8 text");
 

@@ -299,7 +299,8 @@ public sealed class FileSourceTests : IDisposable
     {
         File.Copy(Path.Combine(Repository.Root, "tests", "data", "pipelines", name), _folder.File(name));
         await using var run = new SourceRun<Key>(() => new CsvFileSource<Key>(
-            new(_folder.Path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Key>>(_loggers), _time));
+            new(_folder.Path) { Options = new() { Sheet = "Sales" } }, Options.Create(new ClusterDataOptions()),
+            new Logger<CsvFileSource<Key>>(_loggers), _time));
 
         Assert.Equal([new Key(first)], await ReadAsync(run, 1));
         await run.RestartAsync();

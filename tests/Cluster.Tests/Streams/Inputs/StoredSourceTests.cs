@@ -66,7 +66,7 @@ public sealed class StoredSourceTests : IDisposable
     public async Task WorkbookOrZstd_IsReadThroughARestart(string name, int first, int count)
     {
         await PutAsync(name, File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "data", "pipelines", name)));
-        await using var run = Run(new CsvLines<Key>(new CsvOptions()));
+        await using var run = Run(new CsvLines<Key>(new CsvOptions { Sheet = "Sales" }));
 
         var before = await run.ReadAsync(1);
         await run.RestartAsync();

@@ -48,7 +48,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
     {
         model = (model as ServedTrainedModel)?.TakingDays() ?? model;
         var (cells, made) = (new Lazy<Cells[]>(() => slice.Read(source, Columns)), new List<ModelPrediction>());
-        var missesNone = Array.ConvertAll(Columns, column => NamesOf(column).MissesNone(source.Columns[column.Index]));
+        var markers = Array.ConvertAll(Columns, column => NamesOf(column).MissingAmong(source.Columns[column.Index]));
         foreach (var batch in rows.Chunk(RowsPerBatch))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -66,7 +66,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             {
                 json.WriteNumberValue(numbers[index][row]);
             }
-            else if (IsMissing(place, row) || (missesNone[place] && cells.Value[place].Text(row) == CsvSettings.None))
+            else if (IsMissing(place, row) || markers[place].Any(marker => marker == cells.Value[place].Text(row)))
             {
                 json.WriteNullValue();
             }
