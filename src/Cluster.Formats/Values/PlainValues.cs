@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Formats;
 
-/// <summary>Reads the values that have no column-wide format, for a reader that knows their type. Each returns null for other text.</summary>
+/// <summary>Reads values without a column-wide format, for a reader that knows their type. Other text gives null.</summary>
 internal static class PlainValues
 {
     private const int MaxWordLength = 5;
