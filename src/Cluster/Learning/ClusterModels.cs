@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using Cluster.Data.Pipelines;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Protocol;
 using Cluster.Messaging.Hosting;
@@ -24,7 +24,7 @@ public sealed class ClusterModels
     private const string SameSource =
         "The training used the same source. Rows that the model has learned make its score too good, so score it on new rows only.";
 
-    private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
+    private static readonly JsonSerializerOptions Options = RecordJson.Create();
 
     private readonly IGrainFactory _grains;
 
@@ -137,8 +137,8 @@ public sealed class ClusterModels
     /// <summary>Makes a prediction for one row.</summary>
     /// <param name="name">The name of the model.</param>
     /// <param name="row">
-    /// An object or dictionary with the model's columns by name. An absent or null column is a missing value. For a model from another tool
-    /// that takes a row of numbers, pass an array of numbers.
+    /// An object or dictionary with the model's columns by name. An absent or null column is a missing value. A row with all columns may
+    /// have other values, too. For a model from another tool that takes a row of numbers, pass an array of numbers.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ModelNotFoundException">No model has this name.</exception>

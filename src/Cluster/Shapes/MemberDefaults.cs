@@ -92,7 +92,7 @@ internal static class MemberDefaults
             .OrderBy(constructor => constructor.GetParameters().Length);
 
     /// <summary>Detects an initializer such as <c>Gross { get; init; } = Net * 2</c>, which provides no constant default.</summary>
-    private static bool ComputesFromArguments(ConstructorInfo constructor, MemberInfo member)
+    public static bool ComputesFromArguments(ConstructorInfo constructor, MemberInfo member)
     {
         var usesArgument = false;
         foreach (var (code, operand) in MethodCode.Resolved(constructor))

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Numerics;
+using Cluster.Data.Pipelines;
 
 namespace Cluster.Sql;
 
@@ -21,7 +22,7 @@ internal static class CellValue
 
     /// <exception cref="InvalidCastException">The value does not fit.</exception>
     /// <exception cref="FormatException">The text is not a number.</exception>
-    /// <exception cref="OverflowException">The number is too large.</exception>
+    /// <exception cref="OverflowException">The number is too large, or would be rounded to 0.</exception>
     /// <exception cref="ArgumentException">The enum has no such name.</exception>
     public static object? As(object? value, Type type)
     {
@@ -39,9 +40,9 @@ internal static class CellValue
 
         if (target.IsEnum)
         {
-            return value is string name
-                ? Enum.Parse(target, name, ignoreCase: true)
-                : Enum.ToObject(target, Number(value, Enum.GetUnderlyingType(target)));
+            var names = EnumNames.Of(target);
+            return (value is string name ? names.Parse(name) : names.FromNumber(Number(value, Enum.GetUnderlyingType(target))))
+                ?? throw new ArgumentException($"{target.Name} has no member for '{value}'. Add one, or read it as a string.");
         }
 
         return value switch
@@ -62,7 +63,8 @@ internal static class CellValue
 
     /// <summary>Parses a number. The division removes trailing zeros, to match the conversion from double.</summary>
     public static decimal ParseDecimal(ReadOnlySpan<char> digits) =>
-        decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture) / 1.0000000000000000000000000000m;
+        SmallNumbers.Kept(decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture), digits)
+        / 1.0000000000000000000000000000m;
 
     private static object Number(object value, Type target)
     {
@@ -79,6 +81,9 @@ internal static class CellValue
             value = target == typeof(double) || target == typeof(float) ? (double)big : (decimal)big;
 
         var converted = Convert.ChangeType(value, target, CultureInfo.InvariantCulture);
+        if (converted is 0m or 0f)
+            SmallNumbers.Kept(0, Convert.ToString(value, CultureInfo.InvariantCulture));
+
         var isWhole = target != typeof(double) && target != typeof(float) && target != typeof(decimal);
         return isWhole && value is double or float or decimal
             && Convert.ToDecimal(converted, CultureInfo.InvariantCulture) != Convert.ToDecimal(value, CultureInfo.InvariantCulture)

@@ -1,5 +1,5 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
+using Cluster.Data.Pipelines;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
@@ -13,6 +13,8 @@ internal static class RowMapper<T>
         .. Targets().GroupBy(target => target.Name, target => Nullable.GetUnderlyingType(target.Type) ?? target.Type)
             .Where(types => types.All(type => type == typeof(decimal))).Select(types => types.Key),
     ];
+
+    private static RecordBinder Binder => field ??= RecordBinder.Of(typeof(T));
 
     private static bool IsTuple => typeof(ITuple).IsAssignableFrom(typeof(T)) && typeof(T).IsGenericType;
 
@@ -29,9 +31,8 @@ internal static class RowMapper<T>
 
     private static IEnumerable<(string Name, Type Type)> Targets() => CellValue.IsPlain(typeof(T)) ? [("#0", typeof(T))]
         : IsTuple ? typeof(T).GetGenericArguments().Select((type, i) => ($"#{i}", type))
-        : typeof(T).GetConstructors().SelectMany(constructor => constructor.GetParameters())
-            .Select(parameter => (FileColumn.Normalize(parameter.Name ?? ""), parameter.ParameterType))
-            .Concat(typeof(T).GetProperties().Select(property => (FileColumn.Normalize(property.Name), property.PropertyType)));
+        : Binder.Members
+            .SelectMany(member => new[] { member.Name, member.OwnName }, (member, name) => (FileColumn.Normalize(name), member.Type));
 
     private static Func<Row, object?> Maker(IReadOnlyList<SqlColumn> columns)
     {
@@ -66,44 +67,38 @@ internal static class RowMapper<T>
     private static Func<Row, object?> ObjectMaker(IReadOnlyList<SqlColumn> columns)
     {
         ThrowIfAmbiguous(columns);
-        var byName = columns.Select((column, i) => (Name: Plain(column.Name), Index: i)).GroupBy(column => column.Name)
-            .ToDictionary(group => group.Key, group => group.First().Index);
-        var constructors = typeof(T).GetConstructors().OrderByDescending(one => one.GetParameters().Length).ToArray();
-        var constructor = Array.Find(constructors, one => Missing(one, byName) is null)
-            ?? throw new SqlFailedException(constructors.Length == 0
-                ? $"{typeof(T).Name} has no public constructor, so rows cannot be mapped to it."
-                : $"{typeof(T).Name} needs a column {Missing(constructors[^1], byName)}, and the query gives "
-                    + $"{string.Join(", ", columns.Select(column => column.Name))}. Name it in the query with AS.");
-        var parameters = constructor.GetParameters();
-        var arguments = parameters.Select(parameter => byName.TryGetValue(Plain(parameter.Name!), out var index) ? index : -1).ToArray();
-        var properties = typeof(T).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Where(property => property.SetMethod is { IsPublic: true } && byName.TryGetValue(Plain(property.Name), out var index)
-                && !arguments.Contains(index))
-            .Select(property => (Property: property, Index: byName[Plain(property.Name)]))
-            .ToArray();
-        return row =>
-        {
-            var made = constructor.Invoke(
-                [.. arguments.Select((index, i) => index < 0 ? parameters[i].DefaultValue : row.As(index, parameters[i].ParameterType))]);
-            foreach (var (property, index) in properties)
-                property.SetValue(made, row.As(index, property.PropertyType));
+        var (members, names) = (Binder.Members, columns.Select(column => column.Name).ToArray());
+        var places = members.Select(member => PlaceOf(member, names)).ToArray();
+        if (Array.TrueForAll(places, place => place < 0))
+            throw Lacks("for one of its properties", names);
 
-            return made;
-        };
+        try
+        {
+            var make = Binder.Compiled(Array.ConvertAll(places, place => place >= 0), has => Binder.Compile<object>(member => has[member]));
+            return row => make([.. places.Select((place, member) => place < 0 ? null : row.As(place, members[member].Type))]);
+        }
+        catch (CannotTravelException e)
+        {
+            throw new SqlFailedException($"Rows cannot be mapped to {e.Message}", e);
+        }
     }
 
-    /// <summary>The first parameter for which there is no column, or null.</summary>
-    private static string? Missing(ConstructorInfo constructor, Dictionary<string, int> columns) =>
-        Array.Find(constructor.GetParameters(), parameter => !parameter.HasDefaultValue && !columns.ContainsKey(Plain(parameter.Name!)))
-            ?.Name;
+    private static int PlaceOf(BoundMember member, string[] names) => BoundMember.Closest(member.NameIn(names), names) switch
+    {
+        [var only] => only,
+        [] => member.IsOptional ? -1 : throw Lacks(member.Name, names),
+        var several => throw new SqlFailedException(
+            $"The columns {names[several[0]]} and {names[several[1]]} may both be meant by {member.Name}. Rename one with AS."),
+    };
+
+    private static SqlFailedException Lacks(string column, string[] names) =>
+        new($"{typeof(T).Name} needs a column {column}, and the query gives {string.Join(", ", names)}. Name it in the query with AS.");
 
     private static void ThrowIfAmbiguous(IReadOnlyList<SqlColumn> columns)
     {
         if (columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice)
             throw new SqlFailedException($"The query gives several columns named {twice.Key}. Give them names of their own with AS.");
     }
-
-    private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 
     private readonly record struct Row(IReadOnlyList<SqlColumn> Columns, IReadOnlyList<object?> Values, int Number)
     {

@@ -75,7 +75,7 @@ internal sealed class ParquetOutput<T, TMember, TStored>(DataField described, Fu
 internal sealed class DecimalRange
 {
     /// <summary>The maximum scale. Values with more decimal places are rounded.</summary>
-    public const int MaxPlaces = 18;
+    private const int MaxPlaces = 18;
 
     /// <summary>The highest precision that readers support.</summary>
     private const int Precision = 38;
@@ -84,6 +84,12 @@ internal sealed class DecimalRange
     private int _places = 6;
 
     private decimal _greatest;
+
+    public static decimal Round(decimal value, string column) => Math.Round(value, MaxPlaces) is var rounded && (rounded != 0 || value == 0)
+        ? rounded
+        : throw new ResultException(
+            $"{column} has the value {value}, which the {MaxPlaces} places of a decimal column would round to 0. "
+            + "Round the values, or select them as double or as text.");
 
     public void Add(decimal value)
     {
@@ -107,7 +113,7 @@ internal static class ParquetOutputs
         var item = Expression.Parameter(typeof(T));
         return CsvLine.IsValue(typeof(T))
             ? [Column<T>("Value", item, item)]
-            : [.. new Columns(typeof(T)).All.Select(member => Column<T>(member.Name, item, Expression.MakeMemberAccess(item, member)))];
+            : [.. new Columns(typeof(T)).All.Select(member => Column<T>(member.Name, item, member.Reading(item)))];
     }
 
     private static ParquetOutput<T> Column<T>(string name, ParameterExpression item, Expression member)
@@ -117,10 +123,10 @@ internal static class ParquetOutputs
         var same = Expression.Parameter(type);
         return Type.GetTypeCode(type) switch
         {
-            _ when type.IsEnum => Make(Field(typeof(string)), (Enum value) => value.ToString().AsMemory()),
+            _ when type.IsEnum => Make(Field(typeof(string)), (Enum value) => EnumNames.NameOf(value).AsMemory()),
             TypeCode.String => Make(Field(typeof(string)), (string value) => value.AsMemory()),
             TypeCode.Char => Make(Field(typeof(string)), (char value) => value.ToString().AsMemory()),
-            TypeCode.Decimal => Make(Field(type), (decimal value) => Math.Round(value, DecimalRange.MaxPlaces)),
+            TypeCode.Decimal => Make(Field(type), (decimal value) => DecimalRange.Round(value, name)),
             TypeCode.DateTime => Make(Moment(isUtc: false), (DateTime value) => WithoutZone(value)),
             _ when type == typeof(DateTimeOffset) => Make(Moment(isUtc: true), (DateTimeOffset value) => value.UtcDateTime),
             _ when type == typeof(TimeOnly) => Make(

@@ -14,7 +14,7 @@ internal sealed class TableBinding(TableSchema schema)
     public static void Check(string table, TableSchema schema, Type record)
     {
         string[] names = [.. schema.Columns.Select(column => column.Name)];
-        foreach (var property in RecordShape.Of(record).Members.Select(member => member.Name))
+        foreach (var property in RecordBinder.Of(record).Members.Select(member => member.NameIn(names)))
         {
             var index = ColumnNames.Find(property, names, out var rival);
             var problem = index < 0
@@ -30,7 +30,8 @@ internal sealed class TableBinding(TableSchema schema)
     /// <inheritdoc cref="BindColumn"/>
     public void Bind(ParquetProperty property, InputFile file, ParquetSchema stored)
     {
-        var column = schema.Columns[ColumnNames.Find(property.Name, [.. schema.Columns.Select(other => other.Name)], out _)];
+        string[] names = [.. schema.Columns.Select(other => other.Name)];
+        var column = schema.Columns[ColumnNames.Find(property.Member.NameIn(names), names, out _)];
         if (file.PartitionValues!.GetValueOrDefault(column.Name) is { } text)
         {
             var value = TableValues.Parse(column.Type, text)

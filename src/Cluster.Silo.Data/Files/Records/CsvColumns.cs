@@ -4,11 +4,17 @@ using System.Numerics;
 using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Sql;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>A record type's name in errors, the names and kinds of its columns, and its factory.</summary>
-internal sealed record CsvShape<T>(string Subject, string[] Names, (bool IsText, bool IsNullable)[] Kinds, Func<CsvRow, T> Make);
+/// <summary>What the rows of CSV files are read as.</summary>
+/// <param name="Subject">The name in errors.</param>
+/// <param name="Members">The columns.</param>
+/// <param name="Kinds">For each column, what an empty field can be.</param>
+/// <param name="MakerFor">Returns the factory for a file, given which members it has values for.</param>
+internal sealed record CsvShape<T>(
+    string Subject, BoundMember[] Members, (bool IsText, bool IsNullable)[] Kinds, Func<bool[], Func<CsvRow, T>> MakerFor);
 
 /// <summary>Converts rows to records according to their property types.</summary>
 internal static class CsvColumns
@@ -22,44 +28,26 @@ internal static class CsvColumns
     }
 
     /// <exception cref="CannotTravelException">A row cannot be read as this type.</exception>
-    public static RecordShape ShapeOf(Type type)
-    {
-        var shape = RecordShape.Of(type);
-        return shape.Members.Count > 0
-            ? shape
-            : throw new CannotTravelException(type, "it has no properties to read columns into. Use a record.");
-    }
+    public static RecordBinder BinderOf(Type type) => !CellValue.IsPlain(type) && RecordBinder.Of(type) is { Members.Count: > 0 } binder
+        ? binder
+        : throw new CannotTravelException(type, "it has no properties to read columns into. Use a record.");
 
     public static CsvShape<T> Describe<T>()
     {
-        var shape = ShapeOf(typeof(T));
-        return new(
-            TypeNames.Of(typeof(T)),
-            [.. shape.Members.Select(member => member.Name)],
-            [.. shape.Members.Select(member => (IsText(RecordShape.TypeOf(member)), MayLack(member)))],
-            (Func<CsvRow, T>)Making(shape).Compile());
+        var (binder, row) = (BinderOf(typeof(T)), Expression.Parameter(typeof(CsvRow)));
+        var kinds = binder.Members.Select(member => (IsText(member.Type), member.IsNullable));
+        return new(TypeNames.Of(typeof(T)), [.. binder.Members], [.. kinds], hasColumn => binder.Compiled(hasColumn, Compile));
+
+        Func<CsvRow, T> Compile(bool[] hasColumn) => (Func<CsvRow, T>)binder.Making(row, (member, index) => hasColumn[index]
+            ? Expression.Call(Expression.Constant(ColumnOf(member.Type, member.IsNullable, index)), nameof(Column<>.Read), null, row)
+            : null).Compile();
     }
 
     /// <summary>Reads a column that may be null.</summary>
     public static Func<CsvRow, object?> ReaderOf(Type type, int index) => ((IColumn)ColumnOf(type, mayLack: true, index)).ReadBoxed;
 
-    public static LambdaExpression Making(RecordShape shape)
-    {
-        var row = Expression.Parameter(typeof(CsvRow));
-        return shape.Making(row, (member, index) =>
-        {
-            var column = ColumnOf(RecordShape.TypeOf(member), MayLack(member), index);
-            return Expression.Call(Expression.Constant(column), nameof(Column<>.Read), null, row);
-        });
-    }
-
     /// <summary>Reads the only property of a row.</summary>
     public static object? Read(Type type, bool mayLack, CsvRow row) => ((IColumn)ColumnOf(type, mayLack, 0)).ReadBoxed(row);
-
-    /// <summary>Whether a property may be null.</summary>
-    public static bool MayLack(MemberInfo member) => NullabilityState.Nullable == (member is PropertyInfo property
-        ? new NullabilityInfoContext().Create(property)
-        : new NullabilityInfoContext().Create((FieldInfo)member)).ReadState;
 
     /// <summary>Whether the type holds text, so that a quoted blank field is a value.</summary>
     public static bool IsText(Type type) => type == typeof(string) || type == typeof(char);
@@ -83,12 +71,7 @@ internal static class CsvColumns
 
     private static Parse<T> ParserOf<T>() => (Parse<T>)(object)(Type.GetTypeCode(typeof(T)) switch
     {
-        _ when typeof(T).IsEnum => new Parse<T>(static (text, _, _, out value) =>
-        {
-            var isKnown = Enum.TryParse(typeof(T), text, ignoreCase: true, out var found) && Enum.IsDefined(typeof(T), found);
-            value = isKnown ? (T)found! : default!;
-            return isKnown;
-        }),
+        _ when typeof(T).IsEnum => Member<T>(EnumNames.Of(typeof(T))),
         TypeCode.Byte => Number<byte>(),
         TypeCode.SByte => Number<sbyte>(),
         TypeCode.Int16 => Number<short>(),
@@ -127,6 +110,13 @@ internal static class CsvColumns
         _ => throw new CannotTravelException(
             typeof(T), "no column of a CSV file can be read as this type. Use numbers, text, dates, Guid, bool and enums."),
     });
+
+    private static Parse<T> Member<T>(EnumNames names) => (text, _, _, out value) =>
+    {
+        var found = names.Parse(text);
+        value = found is null ? default! : (T)found;
+        return found is not null;
+    };
 
     private static Parse<T> Number<T>()
         where T : struct, INumber<T> => TryParseNumber;
@@ -169,6 +159,7 @@ internal static class CsvColumns
         }
 
         return new CsvNumbers(comma, row.Layout.Separator).TryParse(text, out value, out var unit)
+            && !(T.IsZero(value) && SmallNumbers.IsNotZero(text))
             && (row.UnitOf(member).Accepts(unit, T.IsZero(value)) ? true : throw new CsvValueException(member, ColumnUnit.Mixed(text)));
     }
 

@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using nietras.SeparatedValues;
 
@@ -6,7 +7,7 @@ namespace Cluster.Silo.Files.Records;
 
 /// <summary>Maps a record's properties to the columns of a CSV file.</summary>
 /// <param name="Separator">The field separator.</param>
-/// <param name="Columns">For each property its column; -1 for one that a folder of the path gives.</param>
+/// <param name="Columns">For each property its column; -1 for one that a folder of the path gives, or that is optional.</param>
 /// <param name="Titles">The column headers, or the first row of a file without a header.</param>
 /// <param name="Skipped">The number of rows before the first record: the header and any rows above it.</param>
 internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
@@ -19,12 +20,13 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     /// <summary>Detects a file's layout from its first rows.</summary>
     /// <param name="text">The beginning of the file.</param>
     /// <param name="options">The user's options.</param>
-    /// <param name="names">The names of the properties.</param>
+    /// <param name="members">The properties.</param>
     /// <param name="inFolders">For each property, whether a folder of the path gives it if the file does not.</param>
     /// <exception cref="CsvValueException">A property has no column, or two that match equally well.</exception>
-    public static CsvLayout Find(ArraySegment<byte> text, CsvOptions options, string[] names, bool[] inFolders)
+    public static CsvLayout Find(ArraySegment<byte> text, CsvOptions options, BoundMember[] members, bool[] inFolders)
     {
         CsvLayout? best = null;
+        var (most, mayLack) = (0, Array.ConvertAll(members, member => options.HasTitles && member.IsOptional));
         (int Matches, string[] Values) nearest = (-1, []);
         foreach (var separator in options.Separator?.ToString() ?? CsvDetection.Separators)
         {
@@ -36,15 +38,19 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
                     continue;
 
                 var columns = options.HasTitles
-                    ? Array.ConvertAll(names, name => ColumnNames.Find(name, values, out _))
+                    ? Array.ConvertAll(members, member => ColumnNames.Find(member.NameIn(values), values, out _))
                     : InOrder(values.Length, inFolders);
-                var isComplete = columns.Index().All(column => column.Item >= 0 || inFolders[column.Index]);
-                if (isComplete && values.Length > (best?.Titles.Length ?? 0))
-                    best = new CsvLayout(separator, columns, values, options.HasTitles ? row + 1 : row);
-
                 var matches = columns.Count(column => column >= 0);
+                var lacking = columns.Index().Where(column => column.Item < 0 && !inFolders[column.Index]).ToList();
+                var fits = lacking.Count == 0 || (matches > 0 && lacking.TrueForAll(column => mayLack[column.Index]));
+                if (fits && (matches, values.Length).CompareTo((most, best?.Titles.Length ?? 0)) > 0)
+                    (best, most) = (new CsvLayout(separator, columns, values, options.HasTitles ? row + 1 : row), matches);
+
                 nearest = (matches, values.Length).CompareTo((nearest.Matches, nearest.Values.Length)) > 0 ? (matches, values) : nearest;
-                if (!options.HasTitles || ReferenceEquals(best?.Titles, values))
+
+                // A title may have the name of one property, with the header below it.
+                var mayBeTitle = matches == 1 && lacking.Count > 0;
+                if (!options.HasTitles || (fits && !mayBeTitle))
                     break;
             }
         }
@@ -52,11 +58,12 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         if (!options.HasTitles)
         {
             return best ?? throw new CsvValueException(
-                0, $"its first row has {nearest.Values.Length} values, and the record {names.Length} properties.");
+                0, $"its first row has {nearest.Values.Length} values, and the record {members.Length} properties.");
         }
 
-        var missing = names.Where((name, member) => !inFolders[member] && ColumnNames.Find(name, nearest.Values, out _) < 0);
-        return best?.Unambiguous(names) ?? throw new CsvValueException(
+        var missing = members.Where((member, i) => !inFolders[i] && (!mayLack[i] || nearest.Matches <= 0))
+            .Select(member => member.NameIn(nearest.Values)).Where(name => ColumnNames.Find(name, nearest.Values, out _) < 0);
+        return best?.Unambiguous(members) ?? throw new CsvValueException(
             0,
             $"none of its first rows has a header for {string.Join(", ", missing)}. The headers are: {string.Join(", ", nearest.Values)}. "
             + "Name the properties after them, or set HasTitles to false if there are none.");
@@ -97,9 +104,9 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         bool IsFromFolder(bool inFolder) => inFolder && fields < inFolders.Length;
     }
 
-    private CsvLayout Unambiguous(string[] names)
+    private CsvLayout Unambiguous(BoundMember[] members)
     {
-        foreach (var name in names)
+        foreach (var name in members.Select(member => member.NameIn(Titles)))
         {
             if (ColumnNames.Find(name, Titles, out var rival) is var column && rival >= 0)
                 throw new CsvValueException(0, ColumnNames.Ambiguity(name, Titles[column], Titles[rival]));

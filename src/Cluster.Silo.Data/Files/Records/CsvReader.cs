@@ -22,9 +22,10 @@ internal sealed class CsvReader<T> : RecordReader
     private readonly int _maxLineBytes;
     private readonly bool _isGrowing;
     private readonly string _subject;
-    private readonly string[] _names;
+    private readonly BoundMember[] _members;
     private readonly (bool IsText, bool IsNullable)[] _kinds;
-    private readonly Func<CsvRow, T> _make;
+    private readonly Func<bool[], Func<CsvRow, T>> _makerFor;
+    private Func<CsvRow, T> _make = null!;
     private byte[] _text = new byte[HeadBytes];
     private int _length;
     private bool _isQuoted;
@@ -49,7 +50,7 @@ internal sealed class CsvReader<T> : RecordReader
         _options = options;
         _maxLineBytes = maxLineBytes;
         _isGrowing = isGrowing;
-        (_subject, _names, _kinds, _make) = shape ?? CsvColumns.Describe<T>();
+        (_subject, _members, _kinds, _makerFor) = shape ?? CsvColumns.Describe<T>();
     }
 
     public override void Begin(FileRange range)
@@ -150,9 +151,9 @@ internal sealed class CsvReader<T> : RecordReader
         catch (CsvValueException e)
         {
             var column = layout.Columns[e.Member];
-            var name = column < 0 ? $"{_names[e.Member]} (from its folder)"
+            var name = column < 0 ? $"{_members[e.Member].Name} (from its folder)"
                 : _options.HasTitles ? $"'{layout.Titles[column]}'"
-                : $"{column + 1} ({_names[e.Member]})";
+                : $"{column + 1} ({_members[e.Member].Name})";
             var hint = TotalsRow.Is(row.Span) ? " The row looks like totals: remove it from the file." : "";
             throw Unfit(line, name, e.Message + hint);
         }
@@ -192,13 +193,14 @@ internal sealed class CsvReader<T> : RecordReader
         var isWorkbook = file.Format.Container == TextContainer.Workbook;
         var options = isWorkbook ? _options with { Separator = ',', DecimalComma = false } : _options;
         var partitions = HivePartitions.Of(file.Path);
-        var folders = Array.ConvertAll(_names, name => FolderColumns.Find(partitions, name));
+        var folders = Array.ConvertAll(_members, member => FolderColumns.Find(partitions, member));
         CsvLayout layout;
         try
         {
-            layout = CsvLayout.Find(text, options, _names, Array.ConvertAll(folders, folder => folder is not null));
+            layout = CsvLayout.Find(text, options, _members, Array.ConvertAll(folders, folder => folder is not null));
+            _make = _makerFor([.. layout.Columns.Zip(folders, (column, folder) => column >= 0 || folder is not null)]);
         }
-        catch (CsvValueException e)
+        catch (Exception e) when (e is CsvValueException or CannotTravelException)
         {
             throw new InputException($"The input file {file.Path} does not fit {_subject}: {e.Message}");
         }

@@ -12,6 +12,10 @@ internal static class FolderColumns
             ? partitions[found]
             : null;
 
+    /// <inheritdoc cref="Find(IReadOnlyList{HivePartition}, string)"/>
+    public static HivePartition? Find(IReadOnlyList<HivePartition> partitions, BoundMember member) =>
+        Find(partitions, member.NameIn(partitions.Select(partition => partition.Name)));
+
     /// <param name="partition">The folder.</param>
     /// <param name="type">The type of the property.</param>
     /// <param name="mayLack">Whether a string may be null.</param>

@@ -7,6 +7,18 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
+/// <summary>Where a JSON value has fields that match properties.</summary>
+internal enum FieldPlace
+{
+    /// <summary>In the object itself. Also for a value without fields.</summary>
+    Top,
+
+    /// <summary>Only within its other fields, as in <c>{"items":[{"id":1}]}</c>.</summary>
+    Nested,
+
+    None,
+}
+
 /// <summary>
 /// Matches the fields of JSON objects to properties by the rules of <see cref="ColumnNames"/>, and renames them for the serializer,
 /// which only ignores case. Each object is matched separately, so a name with different symbols does not match: an object without
@@ -19,6 +31,29 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
 {
     private const int MaxOnStack = 64;
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
+
+    /// <summary>Whether the type is a record that any object would fit, because all its properties are optional.</summary>
+    public bool NeedsNoField => ShapeOf(type) is { Info.PolymorphismOptions: null, Properties: [_, ..] } shape
+        && !shape.IsRequired.Contains(true) && !Array.Exists(shape.Properties, property => property.IsExtensionData);
+
+    /// <exception cref="JsonException">The text is malformed.</exception>
+    public FieldPlace PlaceIn(ReadOnlySpan<byte> json)
+    {
+        var (shape, place) = (ShapeOf(type), FieldPlace.Top);
+        for (var reader = new Utf8JsonReader(json); reader.Read();)
+        {
+            if (reader.TokenType != JsonTokenType.PropertyName)
+                continue;
+
+            var matches = shape.Find(reader.ValueSpan).Index >= 0;
+            if (matches && reader.CurrentDepth == 1)
+                return FieldPlace.Top;
+
+            place = matches || place == FieldPlace.Nested ? FieldPlace.Nested : FieldPlace.None;
+        }
+
+        return place;
+    }
 
     /// <summary>The value with its fields named as their properties.</summary>
     /// <inheritdoc cref="JsonRecord.Parse"/>

@@ -24,6 +24,9 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     private bool? _isDocument;
     private long _retryAt;
 
+    /// <summary>Whether a field of the range has matched a property; null before its first record.</summary>
+    private bool? _hasMatch;
+
     /// <summary>The number of lines in the range before the current text.</summary>
     private long _line;
 
@@ -31,6 +34,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     {
         _range = range;
         _line = _retryAt = 0;
+        _hasMatch = isGrowing || range.Start > 0 ? true : null;
         _state = new JsonReaderState(Document);
         _isDocument = isGrowing || range.File.Format.CanSplit ? false : null;
         _partitions = PartitionsOf(range.File.Path);
@@ -72,9 +76,28 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     {
         if (_isDocument == true)
             ReadPending(isFinal: true);
+
+        if (_hasMatch == false && (_range.EndsFile || !HasMatchAfterRange()))
+            throw Unfit(1, null, JsonRecord.NoFieldMatches);
     }
 
     public override void Complete() => next.Complete();
+
+    private bool HasMatchAfterRange()
+    {
+        using var rest = new LineReader(_range with { Start = _range.End, End = _range.File.Length }, 1 << 16, maxLineBytes);
+        while (rest.TryRead(out var lines))
+        {
+            while (!lines.IsEmpty)
+            {
+                var line = JsonLayout.Trim(NextLine(ref lines));
+                if (JsonLayout.IsWholeValue(line) && _record.PlaceOfFields(line, null) != FieldPlace.None)
+                    return true;
+            }
+        }
+
+        return false;
+    }
 
     private void ReadPending(bool isFinal)
     {
@@ -138,7 +161,11 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     {
         try
         {
-            return (T)_record.Parse(value, _partitions)!;
+            var record = _record.Parse(value, _partitions);
+            if (_hasMatch != true)
+                _hasMatch = _record.PlaceOfFields(value, record) == FieldPlace.Top;
+
+            return (T)record!;
         }
         catch (JsonException e)
         {

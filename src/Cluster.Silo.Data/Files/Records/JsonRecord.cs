@@ -1,8 +1,7 @@
-using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Cluster.Formats;
+using Cluster.Data.Pipelines;
 
 namespace Cluster.Silo.Files.Records;
 
@@ -22,30 +21,38 @@ internal enum JsonOrigin
 /// <summary>Converts a JSON value to a record, by the same rules for files, pushed events and Kafka. Thread-safe.</summary>
 internal sealed class JsonRecord
 {
+    public const string NoFieldMatches = "No field matches a property. Name the properties after the fields.";
+
+    private const string OnlyInnerFieldsMatch =
+        "No field matches a property, except within other fields. Read the outer object as a record with a property for that field.";
+
     /// <summary>The maximum number of rebuilds of the one-pass options. After that, every value is matched first.</summary>
     private const int MaxRebuilds = 4;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
     private readonly JsonFields _fields;
+    private readonly JsonOrigin _origin;
+    private readonly Lazy<JsonPropertyInfo[]?> _nullWithoutField;
     private JsonSerializerOptions? _onePass;
     private int _rebuilds;
 
     public JsonRecord(Type type, JsonOrigin origin)
     {
         var isStrict = origin != JsonOrigin.Accepted;
-        _type = type;
-        _options = new JsonSerializerOptions
+        (_type, _origin) = (type, origin);
+        _options = new JsonSerializerOptions(RecordJson.Create())
         {
-            Converters = { new JsonStringEnumConverter(), new UtcDateTime(), new UtcDateTimeOffset() },
-            IncludeFields = true,
-            NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
             PropertyNameCaseInsensitive = true,
             RespectNullableAnnotations = origin == JsonOrigin.Push,
-            TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(isStrict ? MarkRequired : _ => { }),
+            TypeInfoResolver = RecordJson.Resolver().WithAddedModifier(isStrict ? MarkRequired : _ => { }),
         };
+        foreach (var converter in JsonValues.Converters(isStrict))
+            _options.Converters.Insert(0, converter);
+
         _options.MakeReadOnly();
         _fields = new JsonFields(type, _options, isStrict);
         _onePass = OnePass();
+        _nullWithoutField = new(() => isStrict && _fields.NeedsNoField ? NullWithoutField() : null);
     }
 
     /// <summary>How the type is read: as an object, a list or a single value.</summary>
@@ -62,6 +69,37 @@ internal sealed class JsonRecord
     /// <param name="fallbacks">For each property of the type, a field (<c>"name":value</c>) to add where the value has none.</param>
     /// <exception cref="JsonException">The text does not fit the type.</exception>
     public object? Parse(ReadOnlySpan<byte> json, Lazy<byte[]>?[]? fallbacks = null)
+    {
+        // In a file or a topic, some objects may lack all the fields that others have.
+        var record = Deserialize(json, fallbacks);
+        var place = PlaceOfFields(json, record);
+        return place == FieldPlace.Nested || (place, _origin) is (FieldPlace.None, JsonOrigin.Push)
+            ? throw new JsonException(place == FieldPlace.None ? NoFieldMatches : OnlyInnerFieldsMatch)
+            : record;
+    }
+
+    /// <summary>Where a value has fields for the properties of the record that was made of it, or that is null if none was made.</summary>
+    public FieldPlace PlaceOfFields(ReadOnlySpan<byte> json, object? record)
+    {
+        if (_nullWithoutField.Value is not { } properties)
+            return FieldPlace.Top;
+
+        for (var i = 0; record is not null && i < properties.Length; i++)
+        {
+            if (properties[i].Get!(record) is not null)
+                return FieldPlace.Top;
+        }
+
+        return _fields.PlaceIn(json);
+    }
+
+    private JsonPropertyInfo[] NullWithoutField() =>
+    [
+        .. RecordBinder.Of(_type).Members.Where(member => member is { IsNullable: true, HasDefault: false })
+            .SelectMany(member => TypeInfo.Properties.Where(property => property.Get is not null && property.Is(member))),
+    ];
+
+    private object? Deserialize(ReadOnlySpan<byte> json, Lazy<byte[]>?[]? fallbacks)
     {
         var onePass = fallbacks is null ? _onePass : null;
         if (onePass is not null)
@@ -92,80 +130,21 @@ internal sealed class JsonRecord
     {
         AllowDuplicateProperties = false,
         RespectRequiredConstructorParameters = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(_fields.Configure),
+        TypeInfoResolver = RecordJson.Resolver().WithAddedModifier(_fields.Configure),
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
     private static void MarkRequired(JsonTypeInfo type)
     {
-        var blank = new Lazy<object?>(() => BlankOf(type));
+        var members = type.Properties.Count == 0 ? [] : RecordBinder.Of(type.Type).Members;
         foreach (var property in type.Properties.Where(property => property is { Set: not null, IsExtensionData: false }))
         {
             property.IsRequired |= property.AssociatedParameter is { IsMemberInitializer: false } parameter
                 ? IsRequired(parameter)
-                : !property.IsSetNullable && !IsOmittedByDesign(property) && !HasInitializer(property, blank.Value);
+                : !property.IsSetNullable && !IsOmittedByDesign(property) && members.FirstOrDefault(property.Is)?.HasDefault == false;
         }
     }
 
     private static bool IsOmittedByDesign(JsonPropertyInfo property) =>
         property.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), inherit: true) == true;
-
-    /// <summary>Detects an initializer by inspecting a new object. Assumes one if the property cannot be inspected.</summary>
-    private static bool HasInitializer(JsonPropertyInfo property, object? blank)
-    {
-        var zero = property.PropertyType.IsValueType ? Activator.CreateInstance(property.PropertyType) : null;
-        return blank is null || property.Get is null || !Equals(property.Get(blank), zero);
-    }
-
-    private static object? BlankOf(JsonTypeInfo type)
-    {
-        try
-        {
-            return type.ConstructorAttributeProvider is ConstructorInfo constructor && !type.Type.IsAbstract
-                ? constructor.Invoke(new object?[constructor.GetParameters().Length])
-                : type.CreateObject?.Invoke();
-        }
-        catch (TargetInvocationException)
-        {
-            // The constructor checks its arguments.
-            return null;
-        }
-    }
-
-    /// <summary>Parses a date by the CSV rules. DuckDB, for example, writes a space before the time.</summary>
-    private static DateText OtherDate(ref Utf8JsonReader reader) => DateText.Parse(reader.GetString(), dayFirst: null)
-        ?? throw new JsonException($"'{reader.GetString()}' is not a date, or is ambiguous. Write it as 2024-12-31, or read it as text.");
-
-    /// <summary>The serializer's own converter turns a time with an offset into the silo's local time.</summary>
-    private sealed class UtcDateTime : JsonConverter<DateTime>
-    {
-        public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            !reader.TryGetDateTime(out var time) ? OtherDate(ref reader).ToDateTime()
-            : time.Kind == DateTimeKind.Local ? reader.GetDateTimeOffset().UtcDateTime
-            : time;
-
-        public override DateTime ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeToConvert, options) is var time
-            && time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time;
-
-        public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) => writer.WriteStringValue(value);
-    }
-
-    /// <summary>The default converter applies the silo's local offset to a time without an offset.</summary>
-    private sealed class UtcDateTimeOffset : JsonConverter<DateTimeOffset>
-    {
-        public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            !reader.TryGetDateTime(out var time) ? OtherDate(ref reader).ToDateTimeOffset()
-            : time.Kind == DateTimeKind.Unspecified ? new(time, TimeSpan.Zero)
-            : reader.GetDateTimeOffset();
-
-        public override DateTimeOffset ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeof(DateTime), options) is var time
-            && time.Kind == DateTimeKind.Unspecified
-                ? new(time, TimeSpan.Zero)
-                : JsonMetadataServices.DateTimeOffsetConverter.ReadAsPropertyName(ref reader, typeToConvert, options);
-
-        public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(value);
-    }
 }

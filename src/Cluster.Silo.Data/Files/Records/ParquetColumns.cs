@@ -14,19 +14,18 @@ using Meta = Parquet.Meta;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>A record property and its source column in the current file.</summary>
-internal abstract class ParquetProperty(string name)
+internal abstract class ParquetProperty(BoundMember member)
 {
-    public string Name { get; } = name;
+    public BoundMember Member { get; } = member;
+
+    /// <summary>Whether the file lacks the column, so that the property keeps its default.</summary>
+    public bool IsAbsent { get; set; }
 
     /// <summary>The column's name, once there is one.</summary>
     public string? Column { get; private set; }
 
-    public static ParquetProperty Of(MemberInfo member)
-    {
-        var type = RecordShape.TypeOf(member);
-        return (ParquetProperty)Activator.CreateInstance(
-            typeof(ParquetProperty<>).MakeGenericType(type), member.Name, CsvColumns.MayLack(member))!;
-    }
+    public static ParquetProperty Of(BoundMember member) =>
+        (ParquetProperty)Activator.CreateInstance(typeof(ParquetProperty<>).MakeGenericType(member.Type), member, member.IsNullable)!;
 
     public virtual void Use(DataField column) => Column = column.Name;
 
@@ -43,9 +42,9 @@ internal abstract class ParquetProperty(string name)
 }
 
 /// <inheritdoc cref="ParquetProperty"/>
-/// <param name="name">The property's name.</param>
+/// <param name="member">The property.</param>
 /// <param name="mayLack">Whether text may be null.</param>
-internal sealed class ParquetProperty<T>(string name, bool mayLack) : ParquetProperty(name)
+internal sealed class ParquetProperty<T>(BoundMember member, bool mayLack) : ParquetProperty(member)
 {
     private DataField _field = null!;
     private ParquetColumn<T>? _column;
@@ -280,19 +279,23 @@ internal static class ParquetColumns
 
     private static Func<TFrom, TTo> AsNumber<TFrom, TTo>()
         where TFrom : struct, INumber<TFrom>
-        where TTo : struct, INumber<TTo> => TTo.CreateChecked;
+        where TTo : struct, INumber<TTo> => number =>
+            TTo.CreateChecked(number) is var value && (!TTo.IsZero(value) || TFrom.IsZero(number)) ? value : throw new OverflowException();
 
     private static Func<ReadOnlyMemory<char>, T> AsEnum<T>()
-        where T : struct, Enum =>
-            text =>
-                Enum.TryParse<T>(text.Span, ignoreCase: true, out var value) && Enum.IsDefined(value) ? value : throw new FormatException();
+        where T : struct, Enum
+    {
+        var names = EnumNames.Of(typeof(T));
+        return text => (T)(names.Parse(text.Span) ?? throw new FormatException());
+    }
 
     private static Func<TFrom, T> AsNumberedEnum<TFrom, T>()
         where TFrom : struct, INumber<TFrom>
-        where T : struct, Enum =>
-            number => (T)Enum.ToObject(typeof(T), long.CreateChecked(number)) is var value && Enum.IsDefined(value)
-                ? value
-                : throw new FormatException();
+        where T : struct, Enum
+    {
+        var names = EnumNames.Of(typeof(T));
+        return number => (T)(names.FromNumber(number) ?? throw new FormatException());
+    }
 
     private static Func<TStored, TimeOnly> AsTime<TStored>((long Ticks, long Parts) unit)
         where TStored : struct, INumber<TStored> => time => new TimeOnly(long.CreateChecked(time) * unit.Ticks / unit.Parts);

@@ -15,20 +15,16 @@ internal sealed class ParquetRecords<T> : RecordReader
     private readonly Receiver<T> _next;
     private readonly BindColumn _bind;
     private readonly ParquetProperty[] _properties;
-    private readonly Func<ParquetRow, T> _make;
+    private readonly RecordBinder _binder = CsvColumns.BinderOf(typeof(T));
     private readonly ParquetRow _row = new();
+    private Func<ParquetRow, T> _make = null!;
     private FileRange _range;
 
     public ParquetRecords(Receiver<T> next, BindColumn? bind = null)
     {
         _bind = bind ?? Bind;
         _next = next;
-        var shape = CsvColumns.ShapeOf(typeof(T));
-        _properties = [.. shape.Members.Select(ParquetProperty.Of)];
-        var row = Expression.Parameter(typeof(ParquetRow));
-        _make = (Func<ParquetRow, T>)shape
-            .Making(row, (_, index) => Expression.Call(Expression.Constant(_properties[index]), "Read", null, row))
-            .Compile();
+        _properties = [.. _binder.Members.Select(ParquetProperty.Of)];
     }
 
     /// <summary>Returns the rows of a file to skip, or null.</summary>
@@ -58,6 +54,10 @@ internal sealed class ParquetRecords<T> : RecordReader
             }
         }
 
+        if (Array.TrueForAll(_properties, property => property.IsAbsent))
+            throw Lacks(_properties[0].Member.Name, [.. file.Schema.Fields.Select(field => field.Name)]);
+
+        _make = _binder.Compiled(Array.ConvertAll(_properties, property => !property.IsAbsent), Compile);
         var deleted = DeletedIn?.Invoke(_range.File);
         long before = 0;
         for (var i = 0; i < file.RowGroupCount; i++)
@@ -72,9 +72,17 @@ internal sealed class ParquetRecords<T> : RecordReader
 
     public override void Complete() => _next.Complete();
 
+    private Func<ParquetRow, T> Compile(bool[] hasColumn)
+    {
+        var row = Expression.Parameter(typeof(ParquetRow));
+        return (Func<ParquetRow, T>)_binder
+            .Making(row, (_, i) => hasColumn[i] ? Expression.Call(Expression.Constant(_properties[i]), "Read", null, row) : null)
+            .Compile();
+    }
+
     private void ReadGroup(ParquetRowGroupReader group, long before, DeletedRows? deleted, CancellationToken cancellationToken)
     {
-        foreach (var property in _properties)
+        foreach (var property in _properties.Where(property => !property.IsAbsent))
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
@@ -118,9 +126,11 @@ internal sealed class ParquetRecords<T> : RecordReader
     {
         var path = file.Path;
         var names = schema.Fields.Select(field => field.Name).ToArray();
-        var index = ColumnNames.Find(property.Name, names, out var rival);
+        var name = property.Member.NameIn(names);
+        var index = ColumnNames.Find(name, names, out var rival);
+        property.IsAbsent = false;
         if (rival >= 0)
-            throw Unfit(ColumnNames.Ambiguity(property.Name, names[index], names[rival]));
+            throw Unfit(ColumnNames.Ambiguity(name, names[index], names[rival]));
 
         if (index >= 0)
         {
@@ -130,10 +140,14 @@ internal sealed class ParquetRecords<T> : RecordReader
             return;
         }
 
-        var partition = FolderColumns.Find(HivePartitions.Of(path), property.Name) ?? throw Unfit(
-            $"it has no column for {property.Name}. Its columns are: {string.Join(", ", names)}. Name the property after one of them.");
-        property.Use(partition, path, typeof(T));
+        if (FolderColumns.Find(HivePartitions.Of(path), property.Member) is { } partition)
+            property.Use(partition, path, typeof(T));
+        else
+            property.IsAbsent = property.Member.IsOptional ? true : throw Lacks(name, names);
     }
+
+    private InputException Lacks(string property, string[] names) =>
+        Unfit($"it has no column for {property}. Its columns are: {string.Join(", ", names)}. Name the property after one of them.");
 
     private InputException Unfit(string reason) =>
         new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");

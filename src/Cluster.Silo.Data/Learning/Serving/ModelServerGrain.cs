@@ -22,10 +22,8 @@ internal sealed class ModelServerGrain(ModelLoader loader) : Grain, IModelServer
             () =>
             {
                 using var document = JsonDocument.Parse(rows);
-                return
-                [
-                    .. model.Predict([.. document.RootElement.EnumerateArray()]).Select(prediction => prediction with { Version = version })
-                ];
+                var named = new RowNames(model.Description).Fit(document.RootElement);
+                return [.. model.Predict(named).Select(prediction => prediction with { Version = version })];
             },
             cancellationToken);
     }

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Streams.Inputs;
 internal sealed class PostgresRowSource<T>(
     PostgresRows<T> rows, IConfiguration configuration, ILogger<PostgresRowSource<T>> logger, TimeProvider? time = null) : IStreamSource<T>
 {
-    private readonly RecordShape _shape = RecordShape.Of(typeof(T));
+    private readonly RecordBinder _binder = RecordBinder.Of(typeof(T));
     private readonly string _connection = PostgresTable.ConnectionString(configuration, rows.Database);
     private bool _isFound;
 
@@ -30,7 +30,8 @@ internal sealed class PostgresRowSource<T>(
     {
         var (table, key, rowType) = await FindTableAsync(cancellationToken);
         var first = position is null ? RowPosition.Start : RowPosition.Parse(position);
-        return new PostgresRowReader<T>(ConnectAsync, table, key, new(_shape, table, rowType), first, logger, time ?? TimeProvider.System);
+        return new PostgresRowReader<T>(
+            ConnectAsync, table, key, new(_binder, table, rowType), first, logger, time ?? TimeProvider.System);
     }
 
     private async Task<NpgsqlConnection> ConnectAsync(CancellationToken cancellationToken)

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
@@ -25,9 +24,9 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity <> 'a'
         """;
 
-    private readonly List<PropertyInfo> _computed = fields is null ? [.. RecordShape.Of(typeof(T)).Computed] : [];
+    private readonly IReadOnlyList<BoundMember> _computed = fields is null ? RecordBinder.Of(typeof(T)).Computed : [];
     private readonly string _connection = PostgresTable.ConnectionString(configuration, table.Database);
-    private readonly IReadOnlyList<MemberInfo> _members = fields is null ? RecordShape.Of(typeof(T)).Members : [];
+    private readonly IReadOnlyList<BoundMember> _members = fields is null ? RecordBinder.Of(typeof(T)).Stored : [];
     private readonly PostgresEpochs _epochs = new(output);
     private readonly PostgresText _text = new();
     private Func<object, string?>[] _writers = [];
@@ -128,7 +127,8 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var kept = removed.Count == 0 ? [] : rows.Select(row => row.Key).ToHashSet();
         var keys = RowsOf(removed, statements.Keys)
             .Select(row => row with { Values = Array.ConvertAll(statements.Keys, key => row.Values[key]) });
-        foreach (var some in keys.Where(key => key.IsText).GroupBy(key => key.Values.Contains(null)))
+        var keyColumns = Array.ConvertAll(statements.Keys, key => statements.Columns[key]);
+        foreach (var some in keys.Where(key => key.FaultIn(keyColumns) is null).GroupBy(key => key.Values.Contains(null)))
         {
             // A unique index lets no item replace a row with NULL in its key. A key that its column cannot hold has no row.
             foreach (var chunk in some.Where(key => some.Key || !kept.Contains(key.Key)).Chunk(RowsPerStatement))
@@ -136,8 +136,8 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         }
 
         var refusal = $"The table {table.Table} rejects the row:";
-        var refused = new SortedDictionary<int, string>(rows.Where(row => !row.IsText)
-            .ToDictionary(row => row.Index, _ => $"{refusal} text cannot hold NUL or half a surrogate pair."));
+        var refused = new SortedDictionary<int, string>(rows.Select(row => (row.Index, Fault: row.FaultIn(statements.Columns)))
+            .Where(row => row.Fault is not null).ToDictionary(row => row.Index, row => $"{refusal} {row.Fault}"));
         foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsPerStatement))
         {
             foreach (var (index, error) in await RunAsync(transaction, statements.Insert(), chunk, IsRowsFault, cancellationToken))
@@ -165,8 +165,8 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken) ?? throw new ResultException(
             $"The database {connection.Database} has no table {table.Table}. "
             + await SuggestTableAsync(connection, cancellationToken));
-        List<MemberInfo> members = [.. _members, .. await FindComputedAsync(connection, found, cancellationToken)];
-        var columns = (fields?.Select(one => one.Name) ?? members.Select(member => member.Name)).Select(found.Column).ToArray();
+        List<BoundMember> members = [.. _members, .. await FindComputedAsync(connection, found, cancellationToken)];
+        var columns = (fields?.Select(one => found.Column(one.Name)) ?? members.Select(found.Column)).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
         if (keys.Except(columns).FirstOrDefault() is { } missing)
             throw new ResultException($"The items for {table.Table} have no property for its key {missing.Name}.");
@@ -179,18 +179,18 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     }
 
     /// <summary>The computed properties that have a column, unless the server or a stored property fills it.</summary>
-    private async Task<IEnumerable<MemberInfo>> FindComputedAsync(
+    private async Task<IEnumerable<BoundMember>> FindComputedAsync(
         NpgsqlConnection connection, PostgresTable found, CancellationToken cancellationToken)
     {
         var writable = _computed.Count == 0 ? [] : await connection.QueryAsync(FindWritable, [found.Quoted], cancellationToken);
-        var free = writable.Select(row => $"{row[0]}").Except(_members.Select(member => found.Column(member.Name).Name)).ToList();
-        return _computed.Where(property => ColumnNames.Find(property.Name, free, out _) >= 0);
+        var free = writable.Select(row => $"{row[0]}").Except(_members.Select(member => found.Column(member).Name)).ToList();
+        return _computed.Where(property => ColumnNames.Find(property.NameIn(free), free, out _) >= 0);
     }
 
     private async Task<string> SuggestTableAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => fields is null
         ? "Create it, for example so: "
             + await PostgresTableSuggestion.WriteAsync(
-                connection, table.Table, [.. _members, .. _computed.Where(property => CsvLine.IsValue(property.PropertyType))],
+                connection, table.Table, [.. _members, .. _computed.Where(property => CsvLine.IsValue(property.Type))],
                 table.Keys ?? [], cancellationToken)
         : $"Create it, with columns for {string.Join(", ", fields.Select(one => $"{one.Name} {one.Type}"))}."
             + (table.Keys is { Count: > 0 } keys ? $" It needs a unique index on ({string.Join(", ", keys)})." : "");
@@ -204,8 +204,13 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     /// <summary>An item's values as text, and its keys as one string if the table has any.</summary>
     private sealed record Row(int Index, string?[] Values, string? Key)
     {
+        /// <summary>Why the values cannot be written to their columns, although the server may not say so; null if they can.</summary>
+        public string? FaultIn(IReadOnlyList<PostgresColumn> columns) => IsText
+            ? columns.Zip(Values, PostgresLoss.Of).FirstOrDefault(loss => loss is not null)
+            : "text cannot hold NUL or half a surrogate pair.";
+
         /// <summary>Whether the values can be sent. Half a surrogate pair does not survive encoding.</summary>
-        public bool IsText => Array.TrueForAll(Values, value => !value.AsSpan().Contains('\0')
+        private bool IsText => Array.TrueForAll(Values, value => !value.AsSpan().Contains('\0')
             && (!value.AsSpan().ContainsAnyInRange('\ud800', '\udfff')
                 || Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value!)) == value));
     }

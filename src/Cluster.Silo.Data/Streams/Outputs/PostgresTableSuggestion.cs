@@ -1,8 +1,6 @@
 using System.Numerics;
-using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
-using Cluster.Silo.Files.Records;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Npgsql;
 
@@ -12,28 +10,24 @@ namespace Cluster.Silo.Streams.Outputs;
 internal static class PostgresTableSuggestion
 {
     public static async Task<string> WriteAsync(
-        NpgsqlConnection connection, string table, IReadOnlyList<MemberInfo> members, IReadOnlyList<string> keys,
+        NpgsqlConnection connection, string table, IReadOnlyList<BoundMember> members, IReadOnlyList<string> keys,
         CancellationToken cancellationToken)
     {
         // The server knows which names are reserved, such as order and user.
         string[] names = [.. members.Select(member => Name(member.Name))];
         var quoted = await connection.QueryAsync("SELECT quote_ident(name) FROM unnest($1) name", [names], cancellationToken);
         var parts = members
-            .Select((member, i) => $"{quoted[i][0]} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}")
+            .Select((member, i) => $"{quoted[i][0]} {TypeOf(member.Type)}{(member.IsNullable ? "" : " NOT NULL")}")
             .ToList();
         var indexes = keys.Select(key => ColumnNames.Find(key, names, out _)).ToList();
         if (indexes.Count > 0 && !indexes.Contains(-1))
         {
-            var kind = indexes.TrueForAll(i => IsRequired(members[i])) ? "PRIMARY KEY" : "UNIQUE";
+            var kind = indexes.TrueForAll(i => !members[i].IsNullable) ? "PRIMARY KEY" : "UNIQUE";
             parts.Add($"{kind} ({string.Join(", ", indexes.Select(i => quoted[i][0]))})");
         }
 
         return $"CREATE TABLE {table} ({string.Join(", ", parts)});";
     }
-
-    private static bool IsRequired(MemberInfo member) =>
-        RecordShape.TypeOf(member) is var type
-            && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
 
     /// <summary>ProductId becomes product_id.</summary>
     private static string Name(string property)

@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Globalization;
 using System.Numerics;
-using System.Reflection;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
@@ -18,11 +17,10 @@ internal sealed class PostgresText
 
     /// <summary>Returns a function from a record to the text of one of its properties, or to null for NULL.</summary>
     /// <exception cref="ResultException">The type cannot hold the property's values.</exception>
-    public Func<object, string?> WriterOf(MemberInfo member, PostgresType type)
+    public Func<object, string?> WriterOf(BoundMember member, PostgresType type)
     {
-        var write = WriterOf(member.Name, RecordShape.TypeOf(member), type);
-        Func<object, object?> get = member is PropertyInfo property ? property.GetValue : ((FieldInfo)member).GetValue;
-        return item => get(item) is { } value ? write(value) : null;
+        var write = WriterOf(member.OwnName, member.Type, type);
+        return item => member.GetValue(item) is { } value ? write(value) : null;
     }
 
     private static string? Of(object value) => value switch
@@ -59,8 +57,9 @@ internal sealed class PostgresText
         source = Nullable.GetUnderlyingType(source) ?? source;
         if (source.IsEnum)
         {
-            var labels = Enum.GetNames(source).ToDictionary(name => name, name => PostgresType.FindLabel(name, type.Labels));
-            return value => labels.GetValueOrDefault($"{value}") ?? Of(value);
+            var labels = Enum.GetValues(source).Cast<Enum>().Distinct().ToDictionary(value => value, value =>
+                PostgresType.FindLabel(EnumNames.NameOf(value), type.Labels) ?? PostgresType.FindLabel($"{value}", type.Labels));
+            return value => labels.GetValueOrDefault((Enum)value) ?? EnumNames.NameOf((Enum)value);
         }
 
         if (CsvLine.IsValue(source) || source == typeof(BigInteger))
@@ -86,10 +85,10 @@ internal sealed class PostgresText
 
     private Func<object, string?> CompositeWriterOf(Type source, PostgresType type)
     {
-        var (shape, names) = (RecordShape.Of(source), Array.ConvertAll(type.Fields, field => field.Name));
-        var members = shape.Members.ToDictionary(member => type.Field(member.Name).Name);
-        foreach (var computed in shape.Computed.Where(property => ColumnNames.Find(property.Name, names, out _) >= 0))
-            members.TryAdd(type.Field(computed.Name).Name, computed);
+        var (binder, names) = (RecordBinder.Of(source), Array.ConvertAll(type.Fields, field => field.Name));
+        var members = binder.Stored.ToDictionary(member => type.Field(member).Name);
+        foreach (var computed in binder.Computed.Where(property => ColumnNames.Find(property.NameIn(names), names, out _) >= 0))
+            members.TryAdd(type.Field(computed).Name, computed);
 
         var writers = Array.ConvertAll(
             type.Fields, field => members.TryGetValue(field.Name, out var member) ? WriterOf(member, field.Type) : null);

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Silo.Security;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
@@ -18,6 +19,10 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
                 rules.CheckLocal(WriteRules.Caller);
             else if (type.HasSameMetadataDefinitionAs(typeof(RegisterOutput<>)))
                 rules.CheckRegisters(WriteRules.Caller, (string)type.GetProperty(nameof(RegisterOutput<>.Prefix))!.GetValue(sink)!);
+
+            var isCsv = type.HasSameMetadataDefinitionAs(typeof(CsvOutput<>));
+            if (isCsv && !File.Exists((string)type.GetProperty(nameof(CsvOutput<>.Path))!.GetValue(sink)!))
+                Columns.ThrowIfAnyIsLeftOut(type.GenericTypeArguments[0], hasDurations: true);
         }
 
         foreach (var sink in sinks.OfType<ITableOutput>())
@@ -26,6 +31,9 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
             var log = tables.LogOf(write.Location);
             rules.Check(WriteRules.Caller, log.Store.Name, log.Root);
             var schema = TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
+            if (write.Schema is null)
+                Columns.ThrowIfAnyIsLeftOut(sink.GetType().GenericTypeArguments[0], hasDurations: false);
+
             _ = sink.Keys is null ? [] : TableRecords.KeysOf(sink.Keys, schema.Columns);
             if (sources.OfType<ITableRows>().Any(source => source.Table.Equals(sink.Table, StringComparison.OrdinalIgnoreCase)))
                 throw new ClusterException($"The stream would read its own results from {sink.Table}. Write to another table.");

@@ -25,7 +25,8 @@ internal sealed class TableSink<T>(
         // CREATE STREAM creates its keyed table itself.
         if (sink.Keys is not null && fields is null)
         {
-            var schema = TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null);
+            var existing = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
+            var schema = existing.Schema ?? TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null);
             await keyed.CreateAsync(sink.Table, schema, sink.DeletionVectors, cancellationToken);
         }
 

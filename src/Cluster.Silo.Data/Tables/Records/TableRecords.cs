@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
 
@@ -112,7 +111,7 @@ internal static class TableRecords
         {
             return CsvLine.IsValue(item.Type)
                 ? [Property("Value", item)]
-                : [.. MembersOf(new(item.Type)).Select(member => Property(member.Name, Expression.MakeMemberAccess(item, member)))];
+                : [.. MembersOf(new(item.Type)).Select(member => Property(NameOf(member), member.Reading(item)))];
         }
         catch (CannotTravelException e)
         {
@@ -120,8 +119,10 @@ internal static class TableRecords
         }
 
         // An existing table may have been made without a computed property.
-        IEnumerable<MemberInfo> MembersOf(Columns own) =>
-            own.Stored.Concat(own.Computed.Where(member => schema is null || Find(member.Name, schema.Columns) is not null));
+        IEnumerable<BoundMember> MembersOf(Columns own) =>
+            own.Stored.Concat(own.Computed.Where(member => schema is null || Find(NameOf(member), schema.Columns) is not null));
+
+        string NameOf(BoundMember member) => member.NameIn(schema?.Columns.Select(column => column.Name) ?? []);
 
         static (TableColumn, Expression) Property(string name, Expression value)
         {

@@ -4,6 +4,7 @@ using System.Linq.Expressions;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
@@ -81,7 +82,7 @@ internal sealed class ValueConversion(TableColumn column)
 
     private ReadOnlyMemory<char> Text(object value)
     {
-        var text = value.ToString().AsMemory();
+        var text = (value is Enum member ? EnumNames.NameOf(member) : value.ToString()).AsMemory();
         for (var rest = text.Span; rest.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var at; rest = rest[(at + 2)..])
         {
             if (Rune.DecodeFromUtf16(rest[at..], out _, out _) != OperationStatus.Done)

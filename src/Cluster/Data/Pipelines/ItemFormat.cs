@@ -1,10 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Linq.Expressions;
-using System.Reflection;
-using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Cluster.Shared;
 
 namespace Cluster.Data.Pipelines;
@@ -45,6 +42,9 @@ internal static class ItemFormats
             Columns.ThrowIfNoParquet(typeof(T));
         else
             Of<T>(name);
+
+        if (name is Csv or EscapedCsv or Parquet)
+            Columns.ThrowIfAnyIsLeftOut(typeof(T), hasDurations: name != Parquet);
     }
 
     /// <exception cref="CannotTravelException">The format does not support the item type.</exception>
@@ -67,13 +67,7 @@ internal sealed class RowFormat<T> : ItemFormat<T>
 /// <summary>Writes one JSON value per line.</summary>
 internal sealed class JsonFormat<T> : ItemFormat<T>
 {
-    private readonly JsonSerializerOptions _options = new()
-    {
-        Converters = { new JsonStringEnumConverter() },
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        IncludeFields = true,
-        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
-    };
+    private readonly JsonSerializerOptions _options = RecordJson.Create();
 
     // Validates the type: if it has a codec, it can be written and read back.
     public JsonFormat() => new CodecSet(forKeys: false).Get<T>();
@@ -106,12 +100,12 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
         }
 
         var columns = new Columns(typeof(T), hasDurations: true);
-        var continues = header?.Take(columns.Stored.Count).SequenceEqual(columns.Stored.Select(member => member.Name)) == true;
-        _titles = continues ? header! : [.. columns.All.Select(member => member.Name)];
-        var values = _titles.Select((title, i) =>
-            (columns.Stored.ElementAtOrDefault(i) ?? columns.Computed.Find(member => member.Name == title)) is { } member
-                ? (Expression)Expression.MakeMemberAccess(item, member)
-                : Expression.Default(typeof(string)));
+        var members = columns.All.ToArray();
+        var kept = header is null ? [] : BoundMember.Match(header, Array.ConvertAll(members, member => member.NameIn(header)));
+        var continues = header is not null && Enumerable.Range(0, columns.Stored.Count).All(place => kept.Contains(place));
+        _titles = continues ? header! : Array.ConvertAll(members, member => member.Name);
+        var values = (continues ? kept.Select(place => members.ElementAtOrDefault(place)) : members)
+            .Select(member => member?.Reading(item) ?? Expression.Default(typeof(string)));
         _write = Expression.Lambda<Action<CsvLine, T>>(
             Expression.Block(values.Select(value => Expression.Call(line, nameof(CsvLine.Add), [value.Type], value))),
             line,
@@ -136,40 +130,48 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
 /// <summary>The columns of a file that items are written to.</summary>
 internal sealed class Columns
 {
-    /// <exception cref="CannotTravelException">A stored property is not a scalar.</exception>
+    private readonly BoundMember? _leftOut;
+
+    /// <exception cref="CannotTravelException">A stored property is not a scalar, or the type has state that no property shows.</exception>
     public Columns(Type type, bool hasDurations = false)
     {
-        var shape = RecordShape.Of(type);
-        Stored = shape.Members;
-        if (Stored.FirstOrDefault(member => !CsvLine.IsValue(RecordShape.TypeOf(member))) is { } nested)
+        _ = RecordShape.Of(type);
+        var binder = RecordBinder.Of(type);
+        Stored = binder.Stored;
+        if (Stored.FirstOrDefault(member => !CsvLine.IsValue(member.Type)) is { } nested)
         {
             throw new CannotTravelException(type,
-                $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.");
+                $"its property {nested.OwnName} has several values, which do not fit into a column. "
+                + "Select its parts before, or write JSON.");
         }
 
-        var others = shape.Computed
-            .ToLookup(property => CsvLine.IsValue(property.PropertyType) && (hasDurations || !IsDuration(property.PropertyType)));
-        Computed = [.. others[true]];
-        Warning = !others[false].Any() ? null
-            : $"These computed properties of {TypeNames.Of(type)} do not fit into a column, and were not written: "
-                + $"{string.Join(", ", others[false].Select(property => property.Name))}. Select their parts, or mark them [JsonIgnore].";
+        Computed = [.. binder.Computed.Where(member => CsvLine.IsValue(member.Type) && (hasDurations || !IsDuration(member.Type)))];
+        _leftOut = binder.Computed.Except(Computed).FirstOrDefault();
     }
 
     /// <summary>The members that hold an item's state.</summary>
-    public IReadOnlyList<MemberInfo> Stored { get; }
+    public IReadOnlyList<BoundMember> Stored { get; }
 
     /// <summary>The other public properties that fit into a column.</summary>
-    public List<MemberInfo> Computed { get; }
+    public IReadOnlyList<BoundMember> Computed { get; }
 
-    public IEnumerable<MemberInfo> All => Stored.Concat(Computed);
+    public IEnumerable<BoundMember> All => Stored.Concat(Computed);
 
-    /// <summary>Names the computed properties that do not fit, or is null.</summary>
-    public string? Warning { get; }
+    /// <summary>Checks the items of a job, or of a stream's new output. A stream's existing output keeps its columns.</summary>
+    /// <exception cref="CannotTravelException">A computed property does not fit into a column.</exception>
+    public static void ThrowIfAnyIsLeftOut(Type type, bool hasDurations)
+    {
+        if (!CsvLine.IsValue(type) && new Columns(type, hasDurations)._leftOut is { } member)
+        {
+            throw new CannotTravelException(
+                type, $"its computed property {member.OwnName} does not fit into a column. Select its parts, or mark it [JsonIgnore].");
+        }
+    }
 
     /// <exception cref="CannotTravelException">The items cannot be rows of a Parquet file.</exception>
     public static void ThrowIfNoParquet(Type type)
     {
-        var types = CsvLine.IsValue(type) ? [type] : new Columns(type).Stored.Select(RecordShape.TypeOf).ToArray();
+        var types = CsvLine.IsValue(type) ? [type] : new Columns(type).Stored.Select(member => member.Type).ToArray();
         if (types.Any(IsDuration))
             throw new CannotTravelException(typeof(TimeSpan), "Parquet has no columns of durations. Select a number, as TotalSeconds.");
     }
@@ -224,7 +226,7 @@ internal sealed class CsvLine(bool escapeFormulas)
         null => "",
         string text => Field(text),
         char letter => Field(letter.ToString()),
-        Enum names => Quoted(names.ToString()),
+        Enum names => Quoted(EnumNames.NameOf(names)),
         bool isTrue => isTrue ? "true" : "false",
         DateTime moment => moment.ToString(Moment, CultureInfo.InvariantCulture),
         DateTimeOffset moment => moment.ToString(Moment, CultureInfo.InvariantCulture),

@@ -3,15 +3,13 @@ namespace Cluster.Data.Pipelines;
 /// <summary>Checks that a pipeline's items and keys can be serialized, by connecting it in a dry run before it starts.</summary>
 internal static class PipelineCheck
 {
-    /// <returns>The columns that the pipeline writes, or null.</returns>
     /// <exception cref="ArgumentException">A type of the pipeline cannot be sent.</exception>
-    public static Columns? ThrowIfUnsendable(Node node, string? format)
+    public static void ThrowIfUnsendable(Node node, string? format)
     {
         try
         {
             var result = new DryResult(format);
             node.Connect(new DryFlow(result), result);
-            return result.Columns;
         }
         catch (CannotTravelException e)
         {
@@ -53,14 +51,9 @@ internal static class PipelineCheck
 
     private sealed class DryResult(string? format) : ResultSink
     {
-        public Columns? Columns { get; private set; }
-
         public override Receiver<T> Open<T>()
         {
             ItemFormats.Check<T>(format);
-            if (format is ItemFormats.Csv or ItemFormats.EscapedCsv or ItemFormats.Parquet && !CsvLine.IsValue(typeof(T)))
-                Columns = new Columns(typeof(T), hasDurations: format != ItemFormats.Parquet);
-
             return new DryReceiver<T>();
         }
     }

@@ -57,7 +57,7 @@ internal static class PipelineJob
     private static Task<JobResult> RunAsync(
         ClusterData data, string jobId, Node node, string? output, string? format, CancellationToken cancellationToken)
     {
-        var columns = PipelineCheck.ThrowIfUnsendable(node, format);
+        PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
         var writer = new PlanWriter { IgnoresKinds = true };
         var plan = writer.Write(counted ?? node) with { Format = format, CountsWords = counted is not null };
@@ -80,8 +80,7 @@ internal static class PipelineJob
                 if (counted is null && format is null or ItemFormats.Pages)
                     UnreturnedWarnings.Write(queries.Warnings.Concat(result.Warnings));
 
-                string?[] warnings = [.. queries.Warnings, .. result.Warnings, columns?.Warning];
-                return result with { Warnings = warnings.OfType<string>().ToArray() };
+                return result with { Warnings = queries.Warnings.Concat(result.Warnings).ToArray() };
             }
             catch (JobFailedException e)
             {

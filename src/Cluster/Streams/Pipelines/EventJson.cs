@@ -1,6 +1,4 @@
-using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cluster.Data.Pipelines;
 
@@ -16,17 +14,9 @@ internal static class EventJson
 
     /// <summary>Options that reject a derived value instead of writing only the properties of its declared type.</summary>
     public static JsonSerializerOptions CreateExact() =>
-        new(Create()) { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(RejectDerived) };
+        new(Create()) { TypeInfoResolver = RecordJson.Resolver().WithAddedModifier(RejectDerived) };
 
-    public static JsonSerializerOptions Create() => new()
-    {
-        Converters = { new JsonStringEnumConverter() },
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        IncludeFields = true,
-        NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
-        PropertyNameCaseInsensitive = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-    };
+    public static JsonSerializerOptions Create() => new(RecordJson.Create()) { PropertyNameCaseInsensitive = true };
 
     private static void RejectDerived(JsonTypeInfo info)
     {

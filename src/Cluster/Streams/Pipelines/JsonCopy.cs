@@ -11,7 +11,7 @@ internal static class JsonCopy<T>
     private static readonly bool MayConvert = HasCode();
 
     private static readonly JsonSerializerOptions Settable =
-        new(EventJson.Create()) { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(RemoveComputed) };
+        new(EventJson.Create()) { TypeInfoResolver = RecordJson.Resolver().WithAddedModifier(RemoveComputed) };
 
     /// <exception cref="ArgumentException">Reading the item from its own JSON changes it.</exception>
     public static void ThrowIfChanged(T item)

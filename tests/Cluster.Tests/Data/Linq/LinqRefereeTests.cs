@@ -110,18 +110,21 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public async Task Writers_WriteComputedProperties_AndNameThoseThatDoNotFit()
+    public async Task Writers_WriteComputedProperties_AndRefuseThoseThatDoNotFit()
     {
         var (lines, table) = (Lines.Take(1).Select(line => new Line(2, 3)), $"t{Guid.NewGuid():N}");
 
-        var result = await lines.WriteCsvAsync(_folder.File("lines.csv"), Token);
+        await lines.WriteCsvAsync(_folder.File("lines.csv"), Token);
         await lines.WriteParquetAsync(_folder.File("lines.parquet"), Token);
         await lines.WriteTableAsync(table, cancellationToken: Token);
         await lines.Select(line => new { line.Qty, line.Price }).WriteTableAsync($"{table}_old", cancellationToken: Token);
         var appended = await lines.WriteTableAsync($"{table}_old", TableWriteMode.Append, cancellationToken: Token);
 
         Assert.Equal("Qty,Price,Total\n2,3,6\n", await File.ReadAllTextAsync(_folder.File("lines.csv"), Token));
-        Assert.Contains("were not written: Parts.", Assert.Single(result.Warnings));
+        var unfit = lines.Select(line => new Sentence("a b"));
+        Assert.Contains(
+            "its computed property Words does not fit into a column",
+            (await Assert.ThrowsAsync<ArgumentException>(() => unfit.WriteCsvAsync(_folder.File("unfit.csv"), Token))).Message);
         Assert.Equal([new Sum(6)], await cluster.Data.ReadParquet<Sum>(_folder.File("lines.parquet")).ToListAsync(Token));
         Assert.Equal([new Sum(6)], await cluster.Data.ReadTable<Sum>(table).ToListAsync(Token));
         Assert.Equal(1, appended.Total);
@@ -224,7 +227,13 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     {
         public int Total => Qty * Price;
 
+        [System.Text.Json.Serialization.JsonIgnore]
         public int[] Parts => [Qty, Price];
+    }
+
+    private sealed record Sentence(string Text)
+    {
+        public string[] Words => Text.Split(' ');
     }
 
     private sealed record Sum(double Total);

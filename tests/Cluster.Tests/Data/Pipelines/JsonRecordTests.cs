@@ -98,6 +98,25 @@ public sealed class JsonRecordTests
         Assert.Equal("10:00+00:00", $"{Parse<Dictionary<DateTimeOffset, int>>("""{"2024-06-01T10:00:00":1}""").Keys.Single():HH:mmK}");
     }
 
+    [Fact]
+    public void Collections_WithoutSetters_AreFilled()
+    {
+        var basket = Parse<Basket>("""{"items":["a","b"],"sizes":[3]}""");
+
+        Assert.Equal(["a", "b"], basket.Items);
+        Assert.Equal([3], basket.Sizes);
+        Assert.Empty(Parse<Basket>("""{"sizes":[]}""").Items);
+    }
+
+    [Fact]
+    public void Object_WithoutAnyKnownField_IsRefused_IfItWrapsRecordsOrIsPushed()
+    {
+        Assert.Contains("except within other fields", Refusal<Place>("""{"items":[{"at":null}]}"""));
+        Assert.Throws<JsonException>(() => Parse<Place>("""{"other":1}""", JsonOrigin.Push));
+        Assert.Equal(new Place(null, null), Parse<Place>("""{"other":1}"""));
+        Assert.Equal(new Place(null, null), Parse<Place>("""{"items":[{"at":null}],"at":null}""", JsonOrigin.Push));
+    }
+
     private static T Parse<T>(string json, JsonOrigin origin = JsonOrigin.Input) =>
         (T)new JsonRecord(typeof(T), origin).Parse(Encoding.UTF8.GetBytes(json))!;
 
@@ -123,6 +142,15 @@ public sealed class JsonRecordTests
     private sealed class Immutable(int id)
     {
         public int Id { get; } = id;
+    }
+
+    private sealed class Basket
+    {
+        private readonly List<int> _sizes = [];
+
+        public List<string> Items { get; } = [];
+
+        public IReadOnlyList<int> Sizes => _sizes;
     }
 
     private sealed class Mutable

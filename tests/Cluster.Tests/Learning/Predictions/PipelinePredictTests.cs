@@ -47,6 +47,18 @@ public sealed class PipelinePredictTests(SharedLearningCluster shared) : IDispos
         Assert.Contains("""Version 1 of the model unfit rejects the row {"the_size":"big"}""", value.Message);
     }
 
+    [LongFact]
+    public async Task PredictAsync_TakesTheItemsOfAPipeline_ButNoTuple()
+    {
+        var train = await Cluster.Learning.ReadAsync(_folder.Write("days.csv", "week_day,y\nMonday,work\nSunday,rest\n"), null, Token);
+        var model = await new Pipeline(new OneHotEncoder(), new DecisionTreeClassifier()).FitAsync(train, "y", null, Token);
+        await Cluster.Models.PublishAsync("items", model, Token);
+        object[] rows = [new Visit { Id = 1, WeekDay = DayOfWeek.Sunday }, new { week_day = DayOfWeek.Monday }];
+
+        Assert.Equal(["rest", "work"], (await Cluster.Models.PredictManyAsync("items", rows, Token)).Select(made => made.Label));
+        await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PredictAsync("items", (Id: 1, week_day: "Monday"), Token));
+    }
+
     private async Task<(Dataset<Parcel>, List<Parcel>)> PrepareAsync(string name)
     {
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "the_size,y\n0,no\n1,yes\n"), null, Token);
@@ -57,4 +69,10 @@ public sealed class PipelinePredictTests(SharedLearningCluster shared) : IDispos
     }
 
     public sealed record Parcel(int Id, int TheSize);
+
+    private sealed class Visit
+    {
+        public int Id;
+        public DayOfWeek WeekDay;
+    }
 }

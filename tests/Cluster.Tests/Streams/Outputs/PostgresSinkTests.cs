@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Outputs;
@@ -217,6 +218,33 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
         Assert.Equal("(6,12,106,\"(3,6)\")", await RowsAsync());
     }
 
+    [Fact]
+    public async Task Values_AreRoundedToTheirScale_ButLoseNothingElse()
+    {
+        await ExecuteAsync("CREATE TABLE t (amount numeric(10, 2), quantity int, day date)");
+        var (sink, day) = (Sink<Paid>(Output()), new DateTime(2026, 1, 31));
+        Paid[] kept = [new(1.005m, 2, day), new(0.005m, 0, day), new(0, 0, day)];
+
+        var error = await Assert.ThrowsAsync<BadResultsException>(() =>
+            sink.PublishAsync(1, [new(-0.004m, 2, day), new(1, 2.5, day), new(1, 2, day.AddMinutes(30)), .. kept]));
+        await sink.PublishAsync(1, kept);
+
+        Assert.Equal([0, 1, 2], error.Refused.Keys.Order());
+        Assert.Equal("(0.00,0,2026-01-31) (0.01,0,2026-01-31) (1.01,2,2026-01-31)", await RowsAsync());
+    }
+
+    [Theory]
+    [InlineData("order_no")]
+    [InlineData("id")]
+    public async Task Attributes_NameAndOmitColumns(string column)
+    {
+        await ExecuteAsync($"CREATE TABLE t ({column} int)");
+
+        await Sink<Annotated>(Output()).PublishAsync(1, [new(7, "secret")]);
+
+        Assert.Equal("(7)", await RowsAsync());
+    }
+
     private static StreamOutput Output(int format = 1) => new("s", 0, Guid.NewGuid(), format);
 
     private PostgresSink<T> Sink<T>(StreamOutput output, params string[] keys) => new(new("shop", "t", keys), output, Configuration);
@@ -224,6 +252,10 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     private async Task<string> RowsAsync() => string.Join(' ', (await QueryAsync("SELECT t::text FROM t")).Order(StringComparer.Ordinal));
 
     private sealed record Row(string? K, int N);
+
+    private sealed record Paid(decimal Amount, double Quantity, DateTime Day);
+
+    private sealed record Annotated([property: JsonPropertyName("order_no")] int Id, [property: JsonIgnore] string Secret);
 
     private sealed record Rate(decimal K, double N);
 

@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Streams;
 using Npgsql;
 
@@ -7,7 +8,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <param name="name">The table's name.</param>
 /// <param name="columns">The columns to read besides the key.</param>
 /// <param name="needsOldRows">Whether an update or a delete must have the whole old row. Otherwise it has only the old key.</param>
-internal abstract class FollowedTable<T>(string name, string[] columns, bool needsOldRows)
+internal abstract class FollowedTable<T>(string name, IReadOnlyList<BoundMember> columns, bool needsOldRows)
 {
     private (LoggedRelation Shape, ReplicatedTable Catalog, int[]? Places, bool HasKey) _last;
 

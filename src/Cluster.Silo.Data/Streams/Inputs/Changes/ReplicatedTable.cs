@@ -84,7 +84,8 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 
     /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
     public static async Task<ReplicatedTable> FindAsync(
-        NpgsqlConnection connection, string name, string[]? names, RowIdentity identity, CancellationToken cancellationToken)
+        NpgsqlConnection connection, string name, IReadOnlyList<BoundMember>? names, RowIdentity identity,
+        CancellationToken cancellationToken)
     {
         // An ALTER TABLE that commits between two queries would otherwise look like two harmless changes.
         await using var moment = await connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);

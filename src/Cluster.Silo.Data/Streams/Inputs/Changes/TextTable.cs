@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Streams;
 using Npgsql;
 
@@ -5,7 +6,8 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 
 /// <summary>A table of a continuous query.</summary>
 internal sealed class TextTable(DatabaseTable table, int number)
-    : FollowedTable<DatabaseRow>(table.Name, [.. table.Layout!.Columns.Select(column => column.Name)], needsOldRows: false)
+    : FollowedTable<DatabaseRow>(
+        table.Name, [.. table.Layout!.Columns.Select(column => new BoundMember(column.Name, typeof(string)))], needsOldRows: false)
 {
     public override DatabaseRow Heading => new(number, []);
 

@@ -12,21 +12,21 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <param name="convert">Makes an event's row of a record.</param>
 /// <param name="heading">See <see cref="Heading"/>.</param>
 internal sealed class TypedTable<TRecord, T>(string name, Func<TRecord, T> convert, T? heading)
-    : FollowedTable<T>(name, [.. RecordShape.Of(typeof(TRecord)).Members.Select(member => member.Name)], needsOldRows: true)
+    : FollowedTable<T>(name, RecordBinder.Of(typeof(TRecord)).Members, needsOldRows: true)
 {
-    private readonly RecordShape _shape = RecordShape.Of(typeof(TRecord));
+    private readonly RecordBinder _binder = RecordBinder.Of(typeof(TRecord));
     private RowMaker<TRecord> _maker = null!;
 
     /// <summary>Positions store this hash. With basic readers alone, it must equal the one that 0.3.0 stored.</summary>
-    public override string Form => ReplicatedTable.Hash(_shape.Members.Zip(_maker.Readers)
-        .OrderBy(pair => pair.First.Name, StringComparer.Ordinal).Select(pair => pair.Second)
+    public override string Form => ReplicatedTable.Hash(_binder.Members.Zip(_maker.Readers)
+        .OrderBy(pair => pair.First.OwnName, StringComparer.Ordinal).Select(pair => pair.Second)
         .SelectMany(reader =>
             reader.IsBasic ? NamesOf(reader.Target) : ["nested", .. NestedNamesOf(reader.Target, []), .. reader.JsonFields]));
 
     public override T? Heading => heading;
 
     public override async Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        _maker = new(_shape, Catalog.Table, await PostgresType.FindAsync(connection, Catalog.Table, cancellationToken));
+        _maker = new(_binder, Catalog.Table, await PostgresType.FindAsync(connection, Catalog.Table, cancellationToken));
 
     public override async Task<(T? Row, string? Error)[]> ParseAsync(
         NpgsqlConnection connection, List<string?[]> rows, CancellationToken cancellationToken)

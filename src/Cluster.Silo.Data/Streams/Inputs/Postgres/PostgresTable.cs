@@ -1,3 +1,4 @@
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
@@ -72,6 +73,9 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
             return null;
         }
     }
+
+    /// <inheritdoc cref="Column(string)"/>
+    public PostgresColumn Column(BoundMember member) => Column(member.NameIn(Columns.Select(column => column.Name)));
 
     /// <summary>Finds the column for a property or a user-supplied name, ignoring case, spaces and underscores.</summary>
     /// <exception cref="ClusterException">There is none, or more than one.</exception>

@@ -1,4 +1,5 @@
 using System.Collections;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Shared;
 using Npgsql;
@@ -53,6 +54,9 @@ internal sealed record PostgresType(string Name, char Category, PostgresType? El
         ColumnNames.Find(name, labels, out var rival) is >= 0 and var index && rival < 0
         && name.Trim('-') == name && labels[index].Trim('-') == labels[index]
         && ColumnNames.Match(name, labels[index]) >= NameMatch.Words ? labels[index] : null;
+
+    /// <inheritdoc cref="Field(string)"/>
+    public PostgresField Field(BoundMember member) => Field(member.NameIn(Fields.Select(field => field.Name)));
 
     /// <summary>Returns the field that matches a property.</summary>
     /// <exception cref="ClusterException">There is none, or more than one.</exception>

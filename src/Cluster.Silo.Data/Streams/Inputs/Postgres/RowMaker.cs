@@ -10,14 +10,14 @@ internal sealed class RowMaker<T>
     private readonly PostgresColumn[] _columns;
     private readonly Func<object?[], T> _make;
 
-    public RowMaker(RecordShape shape, PostgresTable table, PostgresType rowType)
+    public RowMaker(RecordBinder binder, PostgresTable table, PostgresType rowType)
     {
-        _columns = [.. shape.Members.Select(member => table.Column(member.Name))];
-        _make = ValueReader.Compile<T>(shape);
+        _columns = [.. binder.Members.Select(table.Column)];
+        _make = binder.Compile<T>();
         Readers =
         [
-            .. _columns.Zip(shape.Members, (column, member) =>
-                ValueReader.Of($"t.{column.Quoted}", rowType.Field(column.Name).Type, RecordShape.TypeOf(member))),
+            .. _columns.Zip(binder.Members, (column, member) =>
+                ValueReader.Of($"t.{column.Quoted}", rowType.Field(column.Name).Type, member.Type)),
         ];
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Linq.Expressions;
 using System.Numerics;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
@@ -51,7 +50,7 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
         {
             { Element: { } element } when PostgresType.ElementOf(wanted) is { } item =>
                 OfArray(value, Of($"a{depth}.item", element, item, depth + 1), target, $"a{depth}"),
-            { Category: 'C' } when !CellValue.IsPlain(wanted) => OfComposite(value, type, RecordShape.Of(wanted), target, depth),
+            { Category: 'C' } when !CellValue.IsPlain(wanted) => OfComposite(value, type, RecordBinder.Of(wanted), target, depth),
             { Category: 'S' or 'E' } when wanted.IsEnum => new($"{value}::text", target, read => Member((string)read, wanted)),
 
             // A numeric may have more digits than a decimal.
@@ -60,15 +59,6 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
             // COALESCE strips a domain. A cast would also round the values of a column that has been widened since.
             _ => new(depth == 0 ? value : $"coalesce({value}, NULL)", target, read => Fit(read, type, wanted), IsBasic: true),
         };
-    }
-
-    /// <summary>Compiles a function that creates a record from its members' values.</summary>
-    public static Func<object?[], TRecord> Compile<TRecord>(RecordShape shape)
-    {
-        var values = Expression.Parameter(typeof(object?[]));
-        var making = shape.Making(values, (member, index) =>
-            Expression.Convert(Expression.ArrayIndex(values, Expression.Constant(index)), RecordShape.TypeOf(member)));
-        return Expression.Lambda<Func<object?[], TRecord>>(Expression.Convert(making.Body, typeof(TRecord)), values).Compile();
     }
 
     public object? Read(object? value) => value is not (null or DBNull) ? Convert(value)
@@ -85,13 +75,13 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
         JsonFields = element.JsonFields,
     };
 
-    private static ValueReader OfComposite(string value, PostgresType type, RecordShape shape, Type target, int depth)
+    private static ValueReader OfComposite(string value, PostgresType type, RecordBinder binder, Type target, int depth)
     {
         var fields = (
-            from member in shape.Members
-            let field = type.Field(member.Name)
-            select Of($"({value}).{field.Quoted}", field.Type, RecordShape.TypeOf(member), depth + 1)).ToArray();
-        var make = Compile<object>(shape);
+            from member in binder.Members
+            let field = type.Field(member)
+            select Of($"({value}).{field.Quoted}", field.Type, member.Type, depth + 1)).ToArray();
+        var make = binder.Compile<object>();
         return new(
             Row(value, string.Join(", ", fields.Select(field => field.Selected))), target,
             read => make([.. fields.Zip((object[])read, (field, part) => field.Read(part))]))
@@ -110,18 +100,13 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
     /// <summary>IS NULL would also be true of a composite value whose fields are all NULL.</summary>
     private static string Row(string value, string fields) => $"CASE WHEN num_nulls({value}) = 0 THEN ROW({fields}) END";
 
-    /// <summary>The label '1' means the member <c>_1</c> before it means the number 1.</summary>
-    private static object Member(string label, Type type) =>
-        Enum.IsDefined(type, label) ? Enum.Parse(type, label)
-        : label is [>= '0' and <= '9', ..] && Enum.IsDefined(type, $"_{label}") ? Enum.Parse(type, $"_{label}")
-        : Enum.TryParse(type, label, ignoreCase: true, out var member) ? member
-        : PostgresType.FindLabel(label, Enum.GetNames(type)) is { } name ? Enum.Parse(type, name)
-        : throw new InvalidCastException($"{type.Name} has no member for '{label}'. Add one, or read it as a string.");
+    private static object Member(string label, Type type) => EnumNames.Of(type).Parse(label)
+        ?? throw new InvalidCastException($"{type.Name} has no member for '{label}'. Add one, or read it as a string.");
 
     private static object Number(string text, Type type) =>
         type == typeof(BigInteger) ? BigInteger.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture)
-        : type != typeof(double) && type != typeof(float) ? decimal.Parse(text, CultureInfo.InvariantCulture)
-        : double.Parse(text, CultureInfo.InvariantCulture);
+        : type != typeof(double) && type != typeof(float) ? SmallNumbers.Kept(decimal.Parse(text, CultureInfo.InvariantCulture), text)
+        : SmallNumbers.Kept(double.Parse(text, CultureInfo.InvariantCulture), text);
 
     private static object? Fit(object value, PostgresType type, Type target)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 using Cluster.Streams;
@@ -22,9 +23,9 @@ internal static class CsvEvents
         var keepsEmptyRows = !source.IsInferred || columns.Length == 1;
         return new(
             "the stream's columns",
-            Array.ConvertAll(columns, column => column.Name),
+            Array.ConvertAll(columns, column => new BoundMember(column.Name, TypeOf(column.Kind))),
             Array.ConvertAll(columns, _ => (IsText: false, keepsEmptyRows)),
-            row => RecordCheck.Write(row, (to, values) =>
+            _ => row => RecordCheck.Write(row, (to, values) =>
             {
                 if (record.IsWhole && UnknownColumn(values) is { } unknown)
                 {

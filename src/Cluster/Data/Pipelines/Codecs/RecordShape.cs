@@ -2,7 +2,6 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
-using System.Text.Json.Serialization;
 
 namespace Cluster.Data.Pipelines;
 
@@ -32,19 +31,13 @@ internal sealed class RecordShape
     /// <summary>The properties and public fields: those that the constructor takes, in its order, and the others.</summary>
     public IReadOnlyList<MemberInfo> Members => [.. _arguments, .. _rest];
 
-    /// <summary>The public properties that hold no state, except those with <see cref="JsonIgnoreAttribute"/>.</summary>
-    public IEnumerable<PropertyInfo> Computed => _type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
-        .Where(property => !PlanWriter.IsPlatform(property.Module.Assembly))
-        .Where(property => property.GetMethod is { IsPublic: true } getter && getter.GetParameters() is [])
-        .Where(property => !property.IsDefined(typeof(JsonIgnoreAttribute)) && Members.All(member => member.Name != property.Name));
-
     /// <exception cref="CannotTravelException">The type holds more than its properties.</exception>
     public static RecordShape Of(Type type) => new(type);
 
     /// <summary>
     /// Builds a lambda that constructs a value from <paramref name="source"/>, using <paramref name="read"/> for each member in order.
     /// </summary>
-    public LambdaExpression Making(ParameterExpression source, Func<MemberInfo, int, Expression> read)
+    private LambdaExpression Making(ParameterExpression source, Func<MemberInfo, int, Expression> read)
     {
         var made = _constructor is null ? Expression.New(_type) : Expression.New(_constructor, _arguments.Select(read));
         return Expression.Lambda(
@@ -87,6 +80,16 @@ internal sealed class RecordShape
     public Expression StateOf(Expression value, MemberInfo member) =>
         Expression.MakeMemberAccess(value, PlanWriter.IsPlatform(_type.Assembly) ? member : _fields[member]);
 
+    /// <summary>A type's fields, each with the public field or automatic property that it is, or with null.</summary>
+    public static IEnumerable<(FieldInfo Field, MemberInfo? Member)> FieldsOf(Type type)
+    {
+        for (var at = type; at is not null; at = at.BaseType)
+        {
+            foreach (var field in at.GetFields(Instance | BindingFlags.DeclaredOnly))
+                yield return (field, field.IsPublic ? field : PropertyOf(at, field));
+        }
+    }
+
     /// <summary>The properties and public fields that hold all of an object's state.</summary>
     private List<MemberInfo> MembersOf(Type type)
     {
@@ -94,17 +97,13 @@ internal sealed class RecordShape
             return [type.GetProperty("Key")!, type.GetProperty("Value")!];
 
         var members = new List<MemberInfo>();
-        for (var at = type; at is not null && at != typeof(object) && at != typeof(ValueType); at = at.BaseType)
+        foreach (var (field, member) in FieldsOf(type))
         {
-            foreach (var field in at.GetFields(Instance | BindingFlags.DeclaredOnly))
-            {
-                MemberInfo? member = field.IsPublic ? field : PropertyOf(at, field);
-                members.Add(member ?? throw new CannotTravelException(
-                    type,
-                    $"only values can be sent: primitives, text, dates, Guid, enums, records, and arrays, lists, sets and dictionaries of "
-                        + $"these. It has a field {field.Name} of its own."));
-                _fields[member] = field;
-            }
+            members.Add(member ?? throw new CannotTravelException(
+                type,
+                $"only values can be sent: primitives, text, dates, Guid, enums, records, and arrays, lists, sets and dictionaries of "
+                    + $"these. It has a field {field.Name} of its own."));
+            _fields[member] = field;
         }
 
         return members;

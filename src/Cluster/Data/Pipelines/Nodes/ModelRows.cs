@@ -54,25 +54,19 @@ internal sealed class ModelRows<T, TRow>(string modelName, IReadOnlyList<Delegat
             return null;
         }
 
-        var properties = row.Properties.Where(property => property.Get is not null).ToLookup(property => Plain(property.Name));
-        var names = model.Inputs.Select(input => input.Name).ToLookup(Plain);
-        var missing = model.Inputs.Select(input => input.Name).Where(name => Find(name) is null).ToList();
+        var properties = row.Properties.Where(property => property.Get is not null).ToList();
+        string[] names = [.. model.Inputs.Select(input => input.Name)];
+        var found = names.Zip(BoundMember.Match(names, [.. properties.Select(property => property.Name)])).ToList();
+        var missing = found.Where(column => column.Second < 0).Select(column => column.First).ToList();
         return missing.Count == 0
-            ? model.Inputs.ToDictionary(input => input.Name, input => Find(input.Name)!)
+            ? found.ToDictionary(column => column.First, column => properties[column.Second])
             : throw new ClusterException(
                 $"Version {model.Version} of the model {modelName} needs columns that {TypeNames.Of(typeof(TRow))} has no property for: "
                 + $"{string.Join(", ", missing)}. Give Predict a function with all columns, or use another version.");
-
-        // Names that differ only in case or underscores must match exactly.
-        JsonPropertyInfo? Find(string name) => properties[Plain(name)].ToList() is [var only] && names[Plain(name)].Count() == 1
-            ? only
-            : properties[Plain(name)].FirstOrDefault(property => property.Name == name);
     }
 
     private object Select(T item) => (functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
         ?? throw new InvalidOperationException("The row for the model is null.");
-
-    private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 
     /// <summary>JSON would make one base64 string of pixels.</summary>
     private static object? AsNumbers(object? value) => value is byte[] bytes ? bytes.ToList() : value;

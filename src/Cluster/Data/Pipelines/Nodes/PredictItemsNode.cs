@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cluster.Learning;
 using Cluster.Learning.Protocol;
@@ -33,14 +32,7 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
 
     public PinnedModel Model { get; } = JsonSerializer.Deserialize<PinnedModel>(parts.Settings!)!;
 
-    // Shared options would keep the user's types from being unloaded.
-    private ModelRows<T, TRow> Rows => field ??= new(Model.Name, Parts.Functions, new JsonSerializerOptions
-    {
-        Converters = { new JsonStringEnumConverter() },
-        IncludeFields = true,
-        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
-    });
+    private ModelRows<T, TRow> Rows => field ??= new(Model.Name, Parts.Functions, RecordJson.Create());
 
     public void Check(ModelDescription model) => Rows.ColumnsOf(model);
 
