@@ -44,9 +44,6 @@ internal sealed class LineReader : IDisposable
     /// <summary>The number of file bytes consumed since the start of the range.</summary>
     public long BytesRead => _lines.Position - _range.Start;
 
-    /// <summary>Warnings about the file, such as sheets of a workbook that are not read.</summary>
-    public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
-
     /// <summary>The next chunk, valid until the next call; false at the end of the range.</summary>
     /// <exception cref="TableException">The text is not valid, or cannot be decompressed.</exception>
     public bool TryRead(out ReadOnlySpan<byte> lines)

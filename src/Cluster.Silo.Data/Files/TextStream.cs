@@ -18,11 +18,17 @@ internal static class TextStream
         return format.Open(file.Open(), file.Path);
     }
 
+    /// <summary>The text of a whole file.</summary>
+    public static Stream Open(InputFile file)
+    {
+        var all = new FileRange(file, 0, file.Length);
+        return Open(all, new RangeStream(all));
+    }
+
     /// <summary>Returns the whole lines within a given number of bytes from the start of a file's text.</summary>
     public static byte[] Head(InputFile file, int bytes)
     {
-        var all = new FileRange(file, 0, file.Length);
-        using var text = Open(all, new RangeStream(all));
+        using var text = Open(file);
         var head = new byte[file.Format.IsPlain ? Math.Min(bytes, file.Length + 1) : bytes];
         var read = text.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
         return head[..(read < head.Length ? read : head.AsSpan().LastIndexOfAny("\r\n"u8) + 1)];

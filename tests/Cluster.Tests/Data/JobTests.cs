@@ -135,19 +135,6 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
-    public async Task Warnings_OfManyFiles_AreCutShort()
-    {
-        for (var i = 0; i < 25; i++)
-            Write($"{i}.csv", "Key,Value\na,1\nTotal,1\n");
-
-        var rows = cluster.Data.ReadCsv<KeyValuePair<string, int>>(_folder);
-        var warnings = (await rows.WriteJsonAsync(PathOf(".out.json"), cancellationToken: Ended)).Warnings;
-
-        Assert.Equal(21, warnings.Count);
-        Assert.Equal("There are warnings for 5 more files.", warnings[^1]);
-    }
-
-    [Fact]
     public async Task Input_WithAWordThatIsTooLong_FailsTheJob_NamingTheFile()
     {
         var input = Write("in.txt", new string('x', (1 << 20) + 1));

@@ -67,7 +67,7 @@ public sealed class StoreJobTests(StoreSilos silos)
 
         Task<IReadOnlyList<Key>> ReadAsync(string path) =>
             (Path.GetExtension(path) == ".parquet" ? Data.ReadParquet<Key>(path) : Data.ReadCsv<Key>(path, new() { Sheet = "Sales" }))
-            .ToListAsync(Token);
+                .ToListAsync(Token);
     }
 
     [LongFact]

@@ -11,25 +11,23 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
     {
         var stopping = task.Stopping.Token;
         var split = job.Splits[task.Attempt.Task.Index];
-        var (output, done) = await job.RunCodeAsync(() => Map(stopping), stopping);
+        var output = await job.RunCodeAsync(() => Map(stopping), stopping);
         if (stopping.IsCancellationRequested)
         {
             output.Dispose();
             return;
         }
 
-        task.Warnings = done.Warnings.Count > 0 ? done.Warnings.Concat(task.Warnings ?? []).ToArray() : task.Warnings;
         task.SetDone(output, output.Bytes);
         job.Services.Telemetry.Mapped(split.Bytes, output.SpilledBytes);
 
-        (SegmentSet Output, SplitMap Done) Map(CancellationToken cancellationToken)
+        SegmentSet Map(CancellationToken cancellationToken)
         {
             var services = job.Services;
             using var writer = new ShuffleWriter(
                 job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
             using var tables = new TaskTables(job, task, cancellationToken);
-            var map = job.Code.CreateMap(split.Index, tables);
-            return (map.Run(split, writer, task.AddBytes, cancellationToken), map);
+            return job.Code.CreateMap(split.Index, tables).Run(split, writer, task.AddBytes, cancellationToken);
         }
     }
 }

@@ -10,10 +10,6 @@ namespace Cluster.Silo.Data.Pairs;
 internal abstract class SplitMap(int maxLineBytes)
 {
     private const int BufferBytes = 256 * 1024;
-    private readonly List<string> _warnings = [];
-
-    /// <summary>Warnings about the records that a pipeline read.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Whether the lines need not be text.</summary>
     protected virtual bool TakesAnyBytes => false;
@@ -32,8 +28,6 @@ internal abstract class SplitMap(int maxLineBytes)
         Complete();
         return output.Complete();
     }
-
-    protected void Warn(string warning) => _warnings.Add(warning);
 
     /// <summary>The line or row that is being mapped, or null if it is not known.</summary>
     protected virtual string? PlaceIn(FileRange range) => null;
@@ -54,6 +48,11 @@ internal abstract class SplitMap(int maxLineBytes)
     }
 
     protected virtual void EndRange()
+    {
+    }
+
+    /// <summary>Called after each range, even if it failed.</summary>
+    protected virtual void CloseRange()
     {
     }
 
@@ -93,18 +92,21 @@ internal abstract class SplitMap(int maxLineBytes)
         }
         catch (TableException e)
         {
-            throw new InputException(e.Message, e);
+            throw new InputException(CsvRemedies.Explain(e), e);
         }
         catch (Exception e) when (e is not (InputException or OperationCanceledException))
         {
             throw new MapFailedException(PlaceIn(range) is { } place ? $"{place} of {range.File.Path}" : range.File.Path, e);
+        }
+        finally
+        {
+            CloseRange();
         }
     }
 
     private void MapLines(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
     {
         using var reader = new LineReader(range, BufferBytes, maxLineBytes, TakesAnyBytes);
-        _warnings.AddRange(reader.Warnings.Select(WorkbookWarning.WithRemedy));
         long before = 0;
         BeginRange(range);
         while (reader.TryRead(out var lines))

@@ -64,7 +64,7 @@ internal static class PipelineInputs
     private static InputFile KeepWhole(InputFile file, string kind, SourceSettings settings, int maxLineBytes)
     {
         var isWhole = InputFile.Guard(file.Path, () => settings.Csv is { } csv
-            ? csv.HasLineBreaks || CsvBreaks.Shows(file, maxLineBytes)
+            ? CsvSplitting.NeedsOneTask(file, csv, maxLineBytes)
             : kind == Json && file.Format.CanSplit && !JsonLayout.IsLines(file));
         return isWhole ? file with { Format = file.Format with { CanSplit = false } } : file;
     }

@@ -23,7 +23,6 @@ internal sealed class PipelineMap : SplitMap
         _flow.ConnectOutputs();
         _readings = [.. _flow.Readers.Select(reader => new Reading(reader.Key, reader.Value.Origin, reader.Value.Reader))];
         _part.WriteNumber((ulong)split);
-        _readings.ForEach(reading => reading.Reader.Warn = Warn);
     }
 
     protected override void WriteTo(ShuffleWriter output) => _flow.WriteTo(output);
@@ -56,6 +55,8 @@ internal sealed class PipelineMap : SplitMap
         ForEachReader(reader => reader.ReadFile(cancellationToken));
 
     protected override void EndRange() => ForEachReader(reader => reader.End());
+
+    protected override void CloseRange() => _readings.ForEach(reading => (reading.Reader as IDisposable)?.Dispose());
 
     protected override void Complete()
     {

@@ -83,13 +83,7 @@ internal static class CsvColumns
         TypeCode.Single => Number<float>(),
         TypeCode.Double => Number<double>(),
         TypeCode.Decimal => Number<decimal>(),
-        TypeCode.Boolean => new Parse<bool>(static (text, _, _, out value) =>
-        {
-            value = Is(text, "true") || Is(text, "yes") || Is(text, "1");
-            if (value)
-                return true;
-            return Is(text, "false") || Is(text, "no") || Is(text, "0");
-        }),
+        TypeCode.Boolean => Plain(PlainValues.Boolean),
         TypeCode.Char => new Parse<char>(static (_, row, member, out value) =>
         {
             // A space is a character, too.
@@ -102,14 +96,20 @@ internal static class CsvColumns
         _ when typeof(T) == typeof(DateTimeOffset) => Date(static date => (DateTimeOffset?)date.ToDateTimeOffset()),
         _ when typeof(T) == typeof(DateOnly) => Date(static date =>
             date is { Offset: null, Clock.TimeOfDay.Ticks: 0 } ? DateOnly.FromDateTime(date.Clock) : (DateOnly?)null),
-        _ when typeof(T) == typeof(TimeOnly) => new Parse<TimeOnly>(static (text, _, _, out value) =>
-            TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out value)),
-        _ when typeof(T) == typeof(TimeSpan) => new Parse<TimeSpan>(static (text, _, _, out value) =>
-            TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out value)),
+        _ when typeof(T) == typeof(TimeOnly) => Plain(PlainValues.TimeOfDay),
+        _ when typeof(T) == typeof(TimeSpan) => Plain(PlainValues.Duration),
         _ when typeof(T) == typeof(Guid) => new Parse<Guid>(static (text, _, _, out value) => Guid.TryParse(text, out value)),
         _ => throw new CannotTravelException(
             typeof(T), "no column of a CSV file can be read as this type. Use numbers, text, dates, Guid, bool and enums."),
     });
+
+    private static Parse<T> Plain<T>(Func<ReadOnlySpan<char>, T?> parse)
+        where T : struct => (text, _, _, out value) =>
+        {
+            var found = parse(text);
+            value = found.GetValueOrDefault();
+            return found.HasValue;
+        };
 
     private static Parse<T> Member<T>(EnumNames names) => (text, _, _, out value) =>
     {
@@ -203,11 +203,15 @@ internal static class CsvColumns
         if (parse(text, row, index, out value))
             return true;
 
+        if (MissingValues.Contains(text))
+            return false;
+
         var isDate = typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateTimeOffset) || typeof(T) == typeof(DateOnly);
-        var hint = isDate ? " Dates are read as 2024-12-31, 31.12.2024, 12/31/2024 and 31 Dec 2024; read others as text." : "";
-        return MissingValues.Contains(text)
-            ? false
-            : throw new CsvValueException(index, $"'{text}' is not a valid {TypeNames.Of(typeof(T))}.{hint}");
+        var hint = BrokenCells.Contains(text) ? $" {BrokenCells.Explain(text.ToString())}"
+            : isDate ? " Dates are read as 2024-12-31, 31.12.2024, 12/31/2024 and 31 Dec 2024; read others as text."
+            : typeof(T) == typeof(TimeSpan) ? " Durations are read as 37:15:00. Read a number without a unit as a number."
+            : "";
+        throw new CsvValueException(index, $"'{text}' is not a valid {TypeNames.Of(typeof(T))}.{hint}");
     }
 
     /// <summary>A property's column.</summary>

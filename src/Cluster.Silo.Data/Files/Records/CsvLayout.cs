@@ -6,16 +6,25 @@ using nietras.SeparatedValues;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>Maps a record's properties to the columns of a CSV file.</summary>
-/// <param name="Separator">The field separator.</param>
 /// <param name="Columns">For each property its column; -1 for one that a folder of the path gives, or that is optional.</param>
-/// <param name="Titles">The column headers, or the first row of a file without a header.</param>
-/// <param name="Skipped">The number of rows before the first record: the header and any rows above it.</param>
-internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
+/// <param name="Dialect">The separator, the quoting and the header.</param>
+/// <param name="Start">Where the records begin, below the header and any rows above it.</param>
+internal sealed record CsvLayout(int[] Columns, CsvDialect Dialect, CsvStart Start)
 {
     private const int MaxRowsAbove = 20;
 
+    /// <summary>The column in which to look for a repeated header first; none if it could be data.</summary>
+    private readonly int _telling = Dialect.HasHeader && RepeatedHeader.CanBeTold(Dialect.Names)
+        ? Array.FindLastIndex(Dialect.Names, title => title.Length > 0)
+        : int.MaxValue;
+
+    public char Separator { get; } = (char)Dialect.Separator;
+
+    /// <summary>The column headers, or the first row of a file without a header.</summary>
+    public string[] Titles { get; } = Dialect.Names;
+
     /// <summary>The minimum number of fields in a row. Some programs end only the header with a separator.</summary>
-    public int MinFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
+    public int MinFields { get; } = Math.Max(Array.FindLastIndex(Dialect.Names, title => title.Length > 0), Columns.Max()) + 1;
 
     /// <summary>Detects a file's layout from its first rows.</summary>
     /// <param name="text">The beginning of the file.</param>
@@ -26,36 +35,40 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     public static CsvLayout Find(ArraySegment<byte> text, CsvOptions options, BoundMember[] members, bool[] inFolders)
     {
         CsvLayout? best = null;
-        var (most, mayLack) = (0, Array.ConvertAll(members, member => options.HasTitles && member.IsOptional));
+        var syntax = new CsvSettings { Quoting = options.Quoting }.Syntax;
+        var (most, mayLack) = (0, Array.ConvertAll(members, member => options.HasHeader && member.IsOptional));
         (int Matches, string[] Values) nearest = (-1, []);
         foreach (var separator in options.Separator?.ToString() ?? CsvDetection.Separators)
         {
-            using var reader = Open(text, separator);
-            for (var row = 0; row < MaxRowsAbove && reader.MoveNext(); row++)
+            var (dialect, start) = (new CsvDialect((byte)separator, options.HasHeader, []) { Syntax = syntax }, new CsvStart(0, 1));
+            var rows = new CsvTokenizer(CsvQuotes.StreamOf(text), dialect.Separator, syntax: syntax) { IsLenient = true };
+            for (var row = 0; row < MaxRowsAbove && rows.Read(); row++)
             {
-                var values = ValuesOf(reader.Current);
-                if (!options.HasTitles && values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase))
+                string[] values = [.. Enumerable.Range(0, rows.Count).Select(rows.Text)];
+                var isHint = !options.HasHeader && values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase);
+                start = isHint || options.HasHeader ? new(rows.End, rows.NextLine) : start;
+                if (isHint)
                     continue;
 
-                var columns = options.HasTitles
+                var columns = options.HasHeader
                     ? Array.ConvertAll(members, member => ColumnNames.Find(member.NameIn(values), values, out _))
                     : InOrder(values.Length, inFolders);
                 var matches = columns.Count(column => column >= 0);
                 var lacking = columns.Index().Where(column => column.Item < 0 && !inFolders[column.Index]).ToList();
                 var fits = lacking.Count == 0 || (matches > 0 && lacking.TrueForAll(column => mayLack[column.Index]));
                 if (fits && (matches, values.Length).CompareTo((most, best?.Titles.Length ?? 0)) > 0)
-                    (best, most) = (new CsvLayout(separator, columns, values, options.HasTitles ? row + 1 : row), matches);
+                    (best, most) = (new CsvLayout(columns, dialect with { Names = values }, start), matches);
 
                 nearest = (matches, values.Length).CompareTo((nearest.Matches, nearest.Values.Length)) > 0 ? (matches, values) : nearest;
 
                 // A title may have the name of one property, with the header below it.
                 var mayBeTitle = matches == 1 && lacking.Count > 0;
-                if (!options.HasTitles || (fits && !mayBeTitle))
+                if (!options.HasHeader || (fits && !mayBeTitle))
                     break;
             }
         }
 
-        if (!options.HasTitles)
+        if (!options.HasHeader)
         {
             return best ?? throw new CsvValueException(
                 0, $"its first row has {nearest.Values.Length} values, and the record {members.Length} properties.");
@@ -66,13 +79,13 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         return best?.Unambiguous(members) ?? throw new CsvValueException(
             0,
             $"none of its first rows has a header for {string.Join(", ", missing)}. The headers are: {string.Join(", ", nearest.Values)}. "
-            + "Name the properties after them, or set HasTitles to false if there are none.");
+            + "Name the properties after them, or set HasHeader to false if there are none.");
     }
 
     /// <summary>A reader whose fields keep their quotes and spaces: see <see cref="CsvField"/>.</summary>
     public static SepReader Open(ArraySegment<byte> text, char separator) => Sep.New(separator)
         .Reader(options => options with { HasHeader = false, DisableColCountCheck = true })
-        .From(new MemoryStream(text.Array!, text.Offset, text.Count));
+        .From(CsvQuotes.StreamOf(text));
 
     /// <summary>Whether a row has a field for each column, and only empty ones beyond.</summary>
     public bool Fits(SepReader.Row row)
@@ -86,13 +99,21 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         return row.ColCount >= MinFields;
     }
 
-    private static string[] ValuesOf(SepReader.Row row)
+    /// <summary>Whether a row repeats the header, as where two files were joined.</summary>
+    public bool IsHeader(SepReader.Row row)
     {
-        var values = new string[row.ColCount];
-        for (var i = 0; i < values.Length; i++)
-            values[i] = new CsvField(row[i].Span).Text.ToString();
+        // The first character rules out nearly all rows.
+        var field = _telling < row.ColCount ? row[_telling].Span : [];
+        if ((field is ['"', .. var rest] ? rest : field) is not [var first, ..] || (first != Titles[_telling][0] && first > '"'))
+            return false;
 
-        return values;
+        for (var column = _telling; column >= 0; column--)
+        {
+            if (!RepeatedHeader.Is(new CsvField(row[column].Span).Text, Titles[column]))
+                return false;
+        }
+
+        return true;
     }
 
     /// <summary>The columns in the order of the properties. Folders give values only if the row has too few.</summary>

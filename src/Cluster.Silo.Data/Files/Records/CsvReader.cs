@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
@@ -8,9 +9,9 @@ namespace Cluster.Silo.Files.Records;
 
 /// <summary>
 /// Reads records from CSV files. A file is split at line feeds unless a value contains a line break. The planner checks only the start of
-/// the file, so this reader checks every line: such a value leaves a line with an odd number of quotes.
+/// the file, so this reader refuses such a value in a file that was split.
 /// </summary>
-internal sealed class CsvReader<T> : RecordReader
+internal sealed class CsvReader<T> : RecordReader, IDisposable
 {
     private const byte Quote = (byte)'"';
     private const int HeadBytes = 64 * 1024;
@@ -26,23 +27,24 @@ internal sealed class CsvReader<T> : RecordReader
     private readonly (bool IsText, bool IsNullable)[] _kinds;
     private readonly Func<bool[], Func<CsvRow, T>> _makerFor;
     private Func<CsvRow, T> _make = null!;
+    private readonly ArrayBufferWriter<byte> _bytes = new();
     private byte[] _text = new byte[HeadBytes];
     private int _length;
-    private bool _isQuoted;
     private long _line;
-    private int _toSkip;
     private FileRange _range;
     private CsvRow? _row;
     private SearchValues<char> _blanks = null!;
     private bool _hasEmptyRecords;
+    private CsvTotals? _totals;
+    private long? _linesBefore;
 
-    /// <summary>The line of the last record so far, if it looks like totals.</summary>
-    private long? _totals;
+    /// <summary>The number of lines in the range before the last chunk.</summary>
+    private long _chunkLine;
 
     /// <param name="next">Takes the records.</param>
     /// <param name="options">The user's options.</param>
     /// <param name="maxLineBytes">The limit of a line.</param>
-    /// <param name="isGrowing">Whether the files grow, so that any row may be the last one.</param>
+    /// <param name="isGrowing">Whether a stream reads one file in parts, and gives <see cref="RecordReader.FirstLine"/>.</param>
     /// <param name="shape">The columns, if they are not the properties of the type.</param>
     public CsvReader(Receiver<T> next, CsvOptions options, int maxLineBytes, bool isGrowing = false, CsvShape<T>? shape = null)
     {
@@ -55,84 +57,99 @@ internal sealed class CsvReader<T> : RecordReader
 
     public override void Begin(FileRange range)
     {
-        _range = range;
-        _row = null;
-        _totals = null;
-        _isQuoted = false;
-        _line = _length = _toSkip = 0;
+        Dispose();
+        if (!_isGrowing || _totals is null)
+            _totals = new(OpenText ?? (() => TextStream.Open(range.File)), range.File.Path);
+
+        (_range, _row, _linesBefore) = (range, null, null);
+        _line = _length = 0;
     }
 
     public override void Read(ReadOnlySpan<byte> lines)
     {
-        var quotes = lines.Count(Quote);
-        if (quotes > 0 && _range.File.Format.CanSplit)
-            ThrowIfLineBreaks(lines);
-
         if (_text.Length - _length < lines.Length)
             Array.Resize(ref _text, Math.Max(_length + lines.Length, (int)Math.Min(_maxLineBytes, _text.Length * 2L)));
 
         lines.CopyTo(_text.AsSpan(_length));
         _length += lines.Length;
-        _isQuoted ^= quotes % 2 == 1;
-        if (!_isQuoted)
-        {
-            ReadRows(_length);
-            return;
-        }
+        _chunkLine = _line;
 
-        // Only the row whose quote is open waits for more text.
-        if (CsvBreaks.StartOfOpenRow(lines) is >= 0 and var open && (_row is not null || _length >= HeadBytes))
-            ReadRows(_length - lines.Length + open);
+        // The header may be within a quote that is still open.
+        if (_row is null && _length < HeadBytes && _text.AsSpan(0, _length).Count(Quote) % 2 == 1)
+            return;
+
+        ReadRows(isFinal: false);
+        if (_length > 0 && _range.File.Format.CanSplit)
+            throw LineBreak(1);
 
         if (_length >= Math.Min(_maxLineBytes, MaxOpenBytes))
-            throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(1)));
+            throw Refusal(RowFaults.OpenQuote(_range.File.Path, LineOf(1)));
     }
 
-    public override void End()
-    {
-        ReadRows(_length);
-        if (_totals is { } line && !_isGrowing && _range.EndsFile)
-            WarnOfTotals(LineNumbers.Before(_range, _maxLineBytes) + line);
-    }
+    public override void End() => ReadRows(isFinal: true);
 
     public override void Complete() => _next.Complete();
 
-    /// <summary>Reads the rows in the first bytes of the text, and keeps the rest.</summary>
-    private void ReadRows(int length)
+    public void Dispose() => _totals?.Dispose();
+
+    private static TableException Refusal(string quoteFault) => new(quoteFault) { Option = ReadOption.Quoting };
+
+    /// <summary>Reads the complete rows of the text, and keeps a row whose quote is open.</summary>
+    private void ReadRows(bool isFinal)
     {
-        if (length == 0)
+        if (_length == 0)
             return;
 
-        var text = new ArraySegment<byte>(_text, 0, length);
+        var text = new ArraySegment<byte>(_text, 0, _length);
         var source = _row ??= FindLayout(text);
-        var mayBeOpen = _isQuoted && length == _length;
-        var last = 0;
-        using var reader = source.Reader = CsvLayout.Open(text, source.Layout.Separator);
+        var (rows, length) = CsvQuotes.Regulate(text, source.Layout.Dialect, isFinal, _range.File.Path, () => LineOf(1));
+        var firstData = _range.Start == 0 ? source.Layout.Start.Line - _line : 0;
+        using var reader = source.Reader = CsvLayout.Open(rows, source.Layout.Separator);
 
-        // Track each row's starting line here, since Sep does not report it for the first row.
-        for (int line = 1, next; reader.MoveNext(); line = next)
+        // Sep does not report the line of the first row, and counts a carriage return within quotes as a line.
+        for (int line = 1, counted = 1; reader.MoveNext(); line++)
         {
             var row = reader.Current;
-            next = row.LineNumberToExcl;
-            if (next - line > 1 || mayBeOpen)
-                ThrowIfQuotesAreWrong(row.Span, line, source.Layout.Separator);
-
-            if (_toSkip > 0)
-            {
-                _toSkip--;
-            }
-            else if (row.Span.ContainsAnyExcept(_blanks) || IsEmptyRecord(source, row))
+            var breaks = row.LineNumberToExcl - counted > 1 ? CountBreaks(row, line) : 0;
+            counted = row.LineNumberToExcl;
+            if (line >= firstData && IsRecord(source, row, line))
             {
                 Current = _line + line;
                 _next.Take(Make(source, row, line));
-                last = line;
             }
+
+            line += breaks;
         }
 
-        NoteTotals(text, last);
-        _line += text.AsSpan().Count(LineFeed);
+        _line += text.AsSpan(0, length).Count(LineFeed);
         _length -= length;
         _text.AsSpan(length, _length).CopyTo(_text);
+    }
+
+    private bool IsRecord(CsvRow source, SepReader.Row row, int line) => row.Span.ContainsAnyExcept(_blanks)
+        ? !source.Layout.IsHeader(row) && !(CsvTotals.HasLabel(row) && IsTotals(source.Layout, line))
+        : IsEmptyRecord(source, row);
+
+    /// <summary>A stream that reads a file's first rows again, to learn the header, has no use for a labeled one.</summary>
+    private bool IsTotals(CsvLayout layout, int line) => _isGrowing
+        ? FirstLine is not { } first || _totals!.Contains(first + _line - _chunkLine + line - 1, layout)
+        : _totals!.Contains(LineOf(line), layout);
+
+    /// <summary>Checks a row that may take several lines, and returns the number of line feeds within it.</summary>
+    private int CountBreaks(SepReader.Row row, int line)
+    {
+        var breaks = row.Span.Count('\n');
+        if (breaks == 0)
+            return 0;
+
+        if (_range.File.Format.CanSplit)
+            throw LineBreak(line);
+
+        _bytes.ResetWrittenCount();
+        Encoding.UTF8.GetBytes(row.Span, _bytes);
+        return _row!.Options.Quoting is null && QuotedLines.LookLikeRows(_bytes.WrittenSpan, _row.Layout.Dialect.Separator, row.ColCount)
+            ? throw Refusal(RowFaults.SwallowedRows(_range.File.Path, LineOf(line)))
+            : breaks;
     }
 
     private T Make(CsvRow source, SepReader.Row row, int line)
@@ -152,9 +169,9 @@ internal sealed class CsvReader<T> : RecordReader
         {
             var column = layout.Columns[e.Member];
             var name = column < 0 ? $"{_members[e.Member].Name} (from its folder)"
-                : _options.HasTitles ? $"'{layout.Titles[column]}'"
+                : _options.HasHeader ? $"'{layout.Titles[column]}'"
                 : $"{column + 1} ({_members[e.Member].Name})";
-            var hint = TotalsRow.Is(row.Span) ? " The row looks like totals: remove it from the file." : "";
+            var hint = CsvTotals.HasLabel(row) ? " The row looks like totals, but is not the sum of the rows above it." : "";
             throw Unfit(line, name, e.Message + hint);
         }
     }
@@ -163,20 +180,6 @@ internal sealed class CsvReader<T> : RecordReader
     private bool IsEmptyRecord(CsvRow source, SepReader.Row row) => _hasEmptyRecords && source.Layout.Fits(row) && _kinds.Index().All(
         member => member.Item.IsNullable || source.Layout.Columns[member.Index] < 0
             || (member.Item.IsText && source.Field(member.Index).IsQuoted));
-
-    private void NoteTotals(ReadOnlySpan<byte> text, int line)
-    {
-        if (line == 0)
-            return;
-
-        text = text.TrimEnd(" \t\r\n,;|\""u8);
-        _totals = TotalsRow.Is(text[(text.LastIndexOfAny("\r\n"u8) + 1)..]) ? _line + line : null;
-        if (_totals is not null && _isGrowing)
-            WarnOfTotals(null);
-    }
-
-    private void WarnOfTotals(long? line) =>
-        Warn?.Invoke($"{TotalsRow.Warning(_range.File.Path, line)} Remove it, or leave it out with Where.");
 
     /// <summary>Detects the layout. A range in the middle of a file reads the start of the file for it.</summary>
     private CsvRow FindLayout(ArraySegment<byte> text)
@@ -191,7 +194,7 @@ internal sealed class CsvReader<T> : RecordReader
 
         var file = _range.File;
         var isWorkbook = file.Format.Container == TextContainer.Workbook;
-        var options = isWorkbook ? _options with { Separator = ',', DecimalComma = false } : _options;
+        var options = isWorkbook ? _options with { Separator = ',', DecimalComma = false, Quoting = true } : _options;
         var partitions = HivePartitions.Of(file.Path);
         var folders = Array.ConvertAll(_members, member => FolderColumns.Find(partitions, member));
         CsvLayout layout;
@@ -205,7 +208,6 @@ internal sealed class CsvReader<T> : RecordReader
             throw new InputException($"The input file {file.Path} does not fit {_subject}: {e.Message}");
         }
 
-        _toSkip = _range.Start == 0 ? layout.Skipped : 0;
         _blanks = SearchValues.Create($"{layout.Separator}\" \r\n");
 
         // Spreadsheets pad tables with empty rows. Their files have other separators or line ends than those that pipelines write.
@@ -222,108 +224,16 @@ internal sealed class CsvReader<T> : RecordReader
         return row;
     }
 
-    private void ThrowIfLineBreaks(ReadOnlySpan<byte> lines)
-    {
-        var line = CsvBreaks.FirstIn(lines);
-        if (line > 0)
-        {
-            throw Unfit(
-                line,
-                null,
-                "a value has a line break, which the file's beginning did not show, or a quotation mark is not closed. "
-                + "Set HasLineBreaks in CsvOptions, so that the file is read as a whole.");
-        }
-    }
-
-    /// <summary>
-    /// A row may take several lines only within a value that is quoted from its beginning to its end. Otherwise two unrelated quotes
-    /// have joined the rows between them.
-    /// </summary>
-    private void ThrowIfQuotesAreWrong(ReadOnlySpan<char> row, int line, char separator)
-    {
-        var isOpen = false;
-        var hasLineBreak = row.ContainsAny('\r', '\n');
-        for (var i = 0; i < row.Length; i++)
-        {
-            if (row[i] != '"')
-                continue;
-
-            var beside = isOpen ? row[(i + 1)..].TrimStart(' ') : row[..i].TrimEnd(' ');
-            var nearest = isOpen ? 0 : ^1;
-            if (!beside.IsEmpty && beside[nearest] != separator && beside[nearest] != '"')
-            {
-                if (!hasLineBreak)
-                    return;
-
-                throw isOpen
-                    ? new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)))
-                    : Unfit(line, null, "a value has a quotation mark in its middle, so that it is unclear where the value ends. "
-                        + "Double the mark, and put the value in quotation marks.");
-            }
-
-            isOpen = !isOpen;
-        }
-
-        if (isOpen)
-            throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)));
-    }
+    private InputException LineBreak(int line) => Unfit(
+        line,
+        null,
+        "a value has a line break, which the file's beginning did not show, or a quotation mark is not closed. "
+        + "Set HasLineBreaks in CsvOptions, so that the file is read as a whole, or set Quoting to false.");
 
     /// <summary>Converts a line number in the buffered text to a line number in the file.</summary>
-    private long LineOf(long line) => LineNumbers.Before(_range, _maxLineBytes) + _line + line;
+    private long LineOf(long line) => (_linesBefore ??= LineNumbers.Before(_range, _maxLineBytes)) + _line + line;
 
     private InputException Unfit(long line, string? column, string reason) => new(
         $"The input file {_range.File.Path} does not fit {_subject} in line {LineOf(line):N0}"
         + $"{(column is null ? "" : $", column {column}")}: {reason}");
-}
-
-/// <summary>Finds values with line breaks: a line in which one begins or ends has an odd number of quotation marks.</summary>
-internal static class CsvBreaks
-{
-    private const int LookBytes = 1 << 20;
-
-    /// <summary>Whether a file's first mebibyte has such a value.</summary>
-    public static bool Shows(InputFile file, int maxLineBytes)
-    {
-        if (!file.Format.CanSplit || file.Length == 0)
-            return false;
-
-        using var reader = new LineReader(new FileRange(file, 0, Math.Min(LookBytes, file.Length)), LookBytes, maxLineBytes);
-        while (reader.TryRead(out var lines))
-        {
-            if (FirstIn(lines) > 0)
-                return true;
-        }
-
-        return false;
-    }
-
-    /// <summary>Returns the start of the row whose quote is still open at the end of the chunk, or -1 if it starts earlier.</summary>
-    public static int StartOfOpenRow(ReadOnlySpan<byte> lines)
-    {
-        for (var end = lines.Length; end > 0;)
-        {
-            var start = lines[..(end - 1)].LastIndexOf((byte)'\n') + 1;
-            if (lines[start..end].Count((byte)'"') % 2 == 1)
-                return start;
-
-            end = start;
-        }
-
-        return -1;
-    }
-
-    /// <summary>The number of the first line with an odd number of quotation marks, from 1, or 0.</summary>
-    public static int FirstIn(ReadOnlySpan<byte> lines)
-    {
-        for (var line = 1; !lines.IsEmpty; line++)
-        {
-            var end = lines.IndexOf((byte)'\n');
-            if ((end < 0 ? lines : lines[..end]).Count((byte)'"') % 2 == 1)
-                return line;
-
-            lines = end < 0 ? [] : lines[(end + 1)..];
-        }
-
-        return 0;
-    }
 }

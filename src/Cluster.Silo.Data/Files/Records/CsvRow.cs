@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.Data;
 using Cluster.Formats;
 using nietras.SeparatedValues;
@@ -18,6 +17,8 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
     /// </summary>
     private static readonly int[] SurveyBytes = [64 << 10, 1 << 20, 8 << 20];
 
+    private static readonly CsvLayout OfFolder = new([-1], new((byte)',', false, []), default);
+
     private readonly List<ColumnForm[]> _surveys = [];
     private readonly ColumnUnit[] _units = new ColumnUnit[layout.Columns.Length];
 
@@ -29,7 +30,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
     public SepReader Reader { get; set; } = null!;
 
     /// <summary>A row whose only property has a value that comes from a folder's name.</summary>
-    public static CsvRow Of(string? value) => new(new CsvLayout(',', [-1], [], 0), new CsvOptions(), [value], _ => []);
+    public static CsvRow Of(string? value) => new(OfFolder, new CsvOptions(), [value], _ => []);
 
     /// <summary>The value that a folder of the path has for a property, even if the file has one too.</summary>
     public string? Folder(int member) => folders[member];
@@ -79,19 +80,14 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
             return _surveys[step];
 
         var columns = Array.ConvertAll(layout.Titles, _ => new ColumnSurvey());
-        Span<byte> field = stackalloc byte[4 * (ColumnSurvey.MaxValueLength + 1)];
-        using var reader = CsvLayout.Open(head(SurveyBytes[step]), layout.Separator);
-        for (var number = 0; reader.MoveNext(); number++)
+        var text = new ArraySegment<byte>(head(SurveyBytes[step]));
+        var rows = layout.Dialect.Rows(
+            CsvQuotes.StreamOf(text[(int)Math.Min(layout.Start.Offset, text.Count)..]), layout.Start.Line, "the file", isLenient: true);
+        while (rows.Read())
         {
-            var row = reader.Current;
-            var count = number >= layout.Skipped && layout.Fits(row) ? Math.Min(row.ColCount, columns.Length) : 0;
-            for (var column = 0; column < count; column++)
-            {
-                // The truncated value is still too long to be a number or date.
-                var value = new CsvField(row[column].Span).Text.Trim();
-                value = value[..Math.Min(value.Length, ColumnSurvey.MaxValueLength + 1)];
-                columns[column].See(field[..Encoding.UTF8.GetBytes(value, field)], number);
-            }
+            var fits = rows.Count >= layout.MinFields && (rows.Count <= columns.Length || rows.Fits(columns.Length));
+            for (var column = 0; fits && column < Math.Min(rows.Count, columns.Length); column++)
+                columns[column].See(rows[column].Trim(" \t"u8), rows.Line);
         }
 
         _surveys.Add(ColumnForm.Decide(columns, (byte)layout.Separator, options.DecimalComma, options.DayFirst));

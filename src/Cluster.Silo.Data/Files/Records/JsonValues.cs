@@ -14,7 +14,7 @@ internal static class JsonValues
 {
     /// <param name="isStrict">Whether a value that its type cannot keep is an error.</param>
     public static JsonConverter[] Converters(bool isStrict) => isStrict
-        ? [.. Converters(isStrict: false), new Enums(), new Narrow<decimal>(), new Narrow<float>()]
+        ? [.. Converters(isStrict: false), new Enums(), new Narrow<decimal>(), new Narrow<float>(), new Duration()]
         : [new UtcDateTime(), new UtcDateTimeOffset()];
 
     /// <summary>The text of a string, a name or a number, in the buffer if it fits.</summary>
@@ -83,6 +83,17 @@ internal static class JsonValues
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.ToString(null, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>The default converter reads 37:15:00 and 45 as days.</summary>
+    private sealed class Duration : JsonConverter<TimeSpan>
+    {
+        public override TimeSpan Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            PlainValues.Duration(TextOf(reader, stackalloc char[32]))
+            ?? throw new JsonException("The value is not a duration. Write it as 37:15:00.");
+
+        public override void Write(Utf8JsonWriter writer, TimeSpan value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString());
     }
 
     private sealed class Enums : JsonConverterFactory

@@ -1,5 +1,6 @@
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
@@ -8,8 +9,11 @@ internal abstract class RecordReader
 {
     protected const byte LineFeed = (byte)'\n';
 
-    /// <summary>Receives warnings about records that are valid but suspicious.</summary>
-    public Action<string>? Warn { get; set; }
+    /// <summary>Opens the file's text at its start. Null if the range's path still leads to the file.</summary>
+    public Func<Stream>? OpenText { get; set; }
+
+    /// <summary>For a stream, the line of the file at which the next chunk begins; null if its records will be discarded.</summary>
+    public long? FirstLine { get; set; }
 
     /// <summary>Reads the whole lines within the file's first bytes. Null if the range's path still leads to the file.</summary>
     public Func<int, byte[]>? ReadHead { get; set; }
@@ -67,7 +71,7 @@ internal static class LineNumbers
 {
     private const int BufferBytes = 256 * 1024;
 
-    /// <summary>How many lines a file has before a range. Reads them, so it is for errors only.</summary>
+    /// <summary>How many lines a file has before a range. Reads them, so it is for rare cases only.</summary>
     public static long Before(FileRange range, int maxLineBytes)
     {
         if (range.Start == 0)
@@ -82,9 +86,19 @@ internal static class LineNumbers
     }
 }
 
-/// <summary>Adds this reader's remedy to the warnings of workbooks.</summary>
-internal static class WorkbookWarning
+/// <summary>Names the options that settle what a file means, as pipelines and streams spell them.</summary>
+internal static class CsvRemedies
 {
-    public static string WithRemedy(string warning) =>
-        warning.StartsWith("Only the sheet", StringComparison.Ordinal) ? $"{warning} Set Sheet in CsvOptions to choose one." : warning;
+    private static string Spell(ReadOption option) => option switch
+    {
+        ReadOption.Sheet => "Sheet in CsvOptions, or sheet in SQL's follow",
+        ReadOption.Quoting => "Quoting in CsvOptions, or quote in SQL's follow",
+        ReadOption.Header => "HasHeader in CsvOptions",
+        ReadOption.DecimalSign => "DecimalComma in CsvOptions",
+        ReadOption.DateOrder => "DayFirst in CsvOptions",
+        _ => $"{option} in CsvOptions",
+    };
+
+    /// <summary>The message of a failure, with the option that settles it if there is one.</summary>
+    public static string Explain(Exception failure) => failure is TableException refusal ? refusal.Explain(Spell) : failure.Message;
 }

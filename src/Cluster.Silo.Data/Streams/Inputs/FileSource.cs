@@ -37,7 +37,7 @@ internal abstract class FileSource<T>(
 
     /// <summary>Creates the source that takes this one's place for a store path; null for a local path.</summary>
     public Func<FileStores, IStreamSource<T>>? Stored { get; } = StorePaths.IsStorePath(path)
-        ? stores => new StoredFileSource<T>(path, encoding, format, stores, options.MaxLineBytes, time ?? TimeProvider.System, logger)
+        ? stores => new StoredFileSource<T>(path, encoding, format, stores, options.MaxLineBytes, time ?? TimeProvider.System)
         : null;
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>

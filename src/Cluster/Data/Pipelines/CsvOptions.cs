@@ -15,6 +15,10 @@ public sealed record CsvOptions
     /// Gets whether the files have a header row. If true (the default), properties are matched to columns by name, ignoring case, spaces
     /// and underscores, and lines above the header are skipped. If false, the columns must be in the order of the properties.
     /// </summary>
+    [JsonIgnore]
+    public bool HasHeader { get => HasTitles; init => HasTitles = value; }
+
+    /// <summary>Gets <see cref="HasHeader"/>, by the name under which streams store it.</summary>
     public bool HasTitles { get; init; } = true;
 
     /// <summary>
@@ -39,8 +43,15 @@ public sealed record CsvOptions
     public bool? DayFirst { get; init; }
 
     /// <summary>
-    /// Gets the name of the sheet to read from Excel workbooks, or null (the default) for the first visible sheet with data.
+    /// Gets the name of the sheet to read from Excel workbooks, or null (the default) for the only visible sheet with data.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sheet { get; init; }
+
+    /// <summary>
+    /// Gets whether quotes enclose values (true) or are ordinary characters (false). If not set, they enclose values, and the job fails
+    /// where a quoted value takes in lines that look like complete rows.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Quoting { get; init; }
 }

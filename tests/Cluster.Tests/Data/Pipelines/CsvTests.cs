@@ -73,15 +73,15 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
 
         Assert.Equal(
             [new Sale(1, "Köln", 3, 1.5m, new DateTime(2024, 12, 31)), new Sale(2, "Bern", null, 2, new DateTime(2024, 1, 1))],
-            await cluster.Data.ReadCsv<Sale>(path, new CsvOptions { HasTitles = false }).ToListAsync(Ended));
+            await cluster.Data.ReadCsv<Sale>(path, new CsvOptions { HasHeader = false }).ToListAsync(Ended));
     }
 
     [LongTheory]
     [InlineData("x;Köln;3;1;31.12.2024\n", "in line 1, column")]
-    [InlineData("1;5\" pipe;3;1;31.12.2024\n2;7\" pipe;3;1;31.12.2024\n", "in line 1: a value has a quotation mark in its middle")]
+    [InlineData("1;5\" pipe;3;1;soon\n2;7\" pipe;3;1;31.12.2024\n", "in line 1, column 5")]
     public async Task FirstRow_WithoutTitles_IsNamedWhenItDoesNotFit(string content, string message)
     {
-        var data = cluster.Data.ReadCsv<Sale>(Write(content), new CsvOptions { HasTitles = false });
+        var data = cluster.Data.ReadCsv<Sale>(Write(content), new CsvOptions { HasHeader = false });
 
         Assert.Contains(
             message, (await Assert.ThrowsAsync<JobFailedException>(() => data.ToListAsync(Ended))).Message, StringComparison.Ordinal);
@@ -103,8 +103,8 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         "in line 2, column 'Quantity': 'x' is not a valid int.")]
     [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n",
         "none of its first rows has a header for City. The headers are: Id, Town, Quantity, Price, Day.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n",
-        "in line 2: a value has a quotation mark in its middle")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,#REF!,2024-12-31\n",
+        "in line 3, column 'Price': '#REF!' is not a valid decimal. It is the error of a formula.")]
     public async Task Value_ThatDoesNotFit_NamesFileLineAndColumn(string content, string message)
     {
         var path = Write(content);
@@ -148,9 +148,10 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
             Enumerable.Range(0, Lines).Sum(id => (long)id),
             (await data.GroupBy(_ => 0).Select(all => all.Sum(sale => sale.Id)).ToListAsync(Ended))[0]);
 
-        await File.AppendAllTextAsync(path, "x,a,1,1,2024-12-31\n", Ended);
+        var good = await File.ReadAllTextAsync(path, Ended);
+        await File.WriteAllTextAsync(path, good + "x,a,1,1,2024-12-31\n", Ended);
         var wrong = await Assert.ThrowsAsync<JobFailedException>(() => data.CountAsync(Ended));
-        await File.AppendAllTextAsync(path, "1,\"a\nb\",1,1,2024-12-31\n", Ended);
+        await File.WriteAllTextAsync(path, good + "1,\"a\nb\",1,1,2024-12-31\n", Ended);
         var broken = await Assert.ThrowsAsync<JobFailedException>(() => data.Where(sale => sale.Id < 0).CountAsync(Ended));
 
         Assert.Contains($"in line {Lines + 2:N0}, column 'Id': 'x' is not a valid int.", wrong.Message, StringComparison.Ordinal);

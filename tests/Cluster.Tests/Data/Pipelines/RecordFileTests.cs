@@ -26,7 +26,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     [InlineData("id,amount\n1,$5\n2,\u20AC5\n", "in line 3, column 'amount': '\u20AC5' has another unit")]
     [InlineData("id,amount\n1,12%\n2,12\n", "in line 3, column 'amount': '12' has another unit")]
     [InlineData("id,amount,AMOUNT\n1,2,3\n", "its columns 'amount' and 'AMOUNT' may both be meant by Amount.")]
-    [InlineData("id,amount\n1,2\nTotal,2\n", "in line 3, column 'id': 'Total' is not a valid int. The row looks like totals")]
+    [InlineData("id,amount\n1,2\nTotal,3\n", "in line 3, column 'id': 'Total' is not a valid int. The row looks like totals")]
     public async Task Csv_WhoseMeaningIsUnclear_IsRefused(string content, string message)
     {
         var path = Write("in.csv", content);
@@ -144,30 +144,53 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public async Task TotalsRow_StaysInTheData_WithAWarning()
+    public async Task TotalsRows_ThatEqualTheirRows_AreLeftOut_InEverySplit()
     {
-        var path = Write("a.csv", $"name,amount\nTotal,1\n{Rows("some tea and jam,1\n", ManyRows)}Total,{ManyRows + 1}\n\n");
-        Write("b.csv", "name,amount\nTotal,1\ntea,1\n");
+        var half = Rows("some tea and jam,1\n", ManyRows);
+        Write("a.csv", $"Sales\nname,amount\nTotal,7\n{half}Subtotal,{ManyRows + 7}\n{half}Grand Total,{(2 * ManyRows) + 7}\n\n");
+        Write("b.csv", "name,amount\ntea,1\nTotal,5\n");
 
-        var result = await cluster.Data.ReadCsv<Named>(_folder.File("*.csv"))
-            .Where(row => row.Name == "Total").WriteJsonAsync(_folder.File("out"), Ended);
+        var labeled = cluster.Data.ReadCsv<Named>(_folder.File("*.csv")).Where(row => row.Amount > 1);
 
-        Assert.Equal(3, result.Total);
-        Assert.StartsWith($"The last row of {path} (line {ManyRows + 3}) looks like a row of totals", Assert.Single(result.Warnings));
+        Assert.Equal([new("Total", 7), new("Total", 5)], await labeled.ToListAsync(Ended));
+    }
+
+    [LongFact]
+    public async Task Quote_ThatSwallowsRows_IsRefused_UntilQuotingIsSet()
+    {
+        var path = Write("in.tsv", "id\tname\n1\t\"good\n2\tbad\n3\tat 5\"\n4\tfine\n");
+
+        await FailsAsync(cluster.Data.ReadCsv<Town>(path), $"Line 2 of {path} opens a quote", "Quoting in CsvOptions");
+        Assert.Equal(
+            [new(1, "\"good"), new(2, "bad"), new(3, "at 5\""), new(4, "fine")],
+            await cluster.Data.ReadCsv<Town>(path, new() { Quoting = false }).ToListAsync(Ended));
+        Assert.Equal(2, await cluster.Data.ReadCsv<Town>(path, new() { Quoting = true }).CountAsync(Ended));
+    }
+
+    [LongFact]
+    public async Task Durations_Times_AndYesOrNo_AreReadAsPeopleReadThem()
+    {
+        Shift[] expected = [new(TimeSpan.FromHours(24), new(22, 0), true), new(new(37, 15, 0), new(0, 30), false)];
+        var csv = Write("in.csv", "took,end,paid\n24:00:00,10:00 PM,Y\n37:15:00,12:30 AM,n\n");
+        var json = Write("in.jsonl", """{"took":"24:00:00","end":"22:00:00","paid":true}""");
+
+        Assert.Equal(expected, await cluster.Data.ReadCsv<Shift>(csv).ToListAsync(Ended));
+        Assert.Equal(expected[..1], await cluster.Data.ReadJson<Shift>(json).ToListAsync(Ended));
+        await FailsAsync(cluster.Data.ReadCsv<Shift>(Write("bare.csv", "took,end,paid\n45,22:00,Y\n")), "'45' is not a valid TimeSpan");
     }
 
     [LongFact]
     public async Task Workbook_IsReadAsCsv_SheetBySheet()
     {
         var path = Sample("openpyxl.xlsx");
-        var sales = cluster.Data.ReadCsv<Sold>(path, new CsvOptions { Sheet = "Sales", Separator = ';', DecimalComma = true });
+        var sales = cluster.Data.ReadCsv<Sold>(path, new CsvOptions { Separator = ';', DecimalComma = true, Sheet = "Sales" });
         var towns = cluster.Data.ReadCsv<Town>(path, new CsvOptions { Sheet = "Towns" });
 
         Assert.Equal(
             [new(1, "K\u00F6ln, \"Altstadt\"\nNord", 1.234m, new DateOnly(2024, 2, 1)), new Sold(2, null, null, new DateOnly(2024, 1, 15))],
             await sales.ToListAsync(Ended));
         Assert.Equal(["Bern"], await sales.Join(towns, sale => sale.Id, town => town.Id, (_, town) => town.Name).ToListAsync(Ended));
-        await FailsAsync(cluster.Data.ReadCsv<Town>(path), "has several sheets with data. Choose among 'Sales', 'Towns'.");
+        await FailsAsync(cluster.Data.ReadCsv<Sold>(path), "'Towns'", "Use Sheet in CsvOptions");
         await FailsAsync(cluster.Data.ReadCsv<Town>(path, new CsvOptions { Sheet = "Cities" }), "has no sheet 'Cities'");
         await FailsAsync(cluster.Data.ReadText(path), "is not utf-8 text");
 
@@ -270,6 +293,8 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     private sealed record Named(string Name, decimal Amount);
 
     private sealed record Sold(int Id, string? Town, decimal? Price, DateOnly Day);
+
+    private sealed record Shift(TimeSpan Took, TimeOnly End, bool Paid);
 
     private sealed record Town(int Id, string Name);
 

@@ -88,6 +88,20 @@ public sealed class RoundTripTests : IDisposable
         Assert.Equal([new("a", null)], Read<Pair>(ItemFormats.Csv, "name,note\na,\n,\n\n"u8.ToArray(), 64));
     }
 
+    [Fact]
+    public void Quotes_WithinValues_AreOrdinaryCharacters_WhereverTheyFall()
+    {
+        for (var padding = 0; padding < 70; padding++)
+        {
+            var name = new string('n', padding + 1);
+            var text = $"name,note\n\"{name}\",\"a\"\"\nb\"\n{name},24\" screen\n5\" {name},7\" x\r\n\"Great\" he said,\"c\nd\"\n";
+
+            Assert.Equal(
+                [new(name, "a\"\nb"), new(name, "24\" screen"), new($"5\" {name}", "7\" x"), new("\"Great\" he said", "c\nd")],
+                Read<Pair>(ItemFormats.Csv, Encoding.UTF8.GetBytes(text), 16 + padding));
+        }
+    }
+
     private static byte[] Written<T>(string format, T[] records)
     {
         var text = new RowWriter();
@@ -117,7 +131,7 @@ public sealed class RoundTripTests : IDisposable
         var range = new FileRange(InputFile.Of(path) with { Format = TextFormat.Plain with { CanSplit = false } }, 0, text.Length);
         var records = new Collector<T>();
         RecordReader reader = format == ItemFormats.Csv
-            ? new CsvReader<T>(records, new CsvOptions(), MaxLineBytes)
+            ? new CsvReader<T>(records, new CsvOptions { Quoting = true }, MaxLineBytes)
             : new JsonReader<T>(records, MaxLineBytes);
         using var chunks = new LineReader(range, chunkBytes, MaxLineBytes);
         reader.Begin(range);

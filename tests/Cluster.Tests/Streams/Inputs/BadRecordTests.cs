@@ -20,7 +20,7 @@ public sealed class BadRecordTests : IDisposable
     [InlineData("a.csv.gz", "x,a", "'x' is not a valid")]
     [InlineData("a.csv", "3", "has 1 field")]
     [InlineData("a.csv", "x,\"two\nlines\"", "'x' is not a valid")]
-    [InlineData("a.csv", "3,24\" screen", "quotation mark in its middle")]
+    [InlineData("a.csv", "3,\"one\n5,two\"", "look like complete rows")]
     [InlineData("a.csv", "3,\"open", "quote that is not closed")]
     [InlineData("a.csv", "-3,a", "negative")]
     [InlineData("a.json", "{\"id\":3,", "does not fit Item")]
@@ -59,7 +59,7 @@ public sealed class BadRecordTests : IDisposable
     public async Task FirstRow_ThatIsBad_IsDistinguishedFromTheHeader(string header, bool hasTitles)
     {
         Write("a.csv", $"{header}x\n2,b\n");
-        await using var run = _folder.Records<Item>("a.csv", new CsvOptions { HasTitles = hasTitles });
+        await using var run = _folder.Records<Item>("a.csv", new CsvOptions { HasHeader = hasTitles });
 
         Assert.Empty(await _folder.ReadAsync(run));
         Assert.Equal("x", run.Bad?.Event);
@@ -82,7 +82,7 @@ public sealed class BadRecordTests : IDisposable
     [InlineData("1,a\n")]
     public async Task BadRow_RepairedInTheFile_IsReadByANewReader(string before)
     {
-        Write("a.csv", $"id,name\n{before}2,24\" screen\n3,c\n");
+        Write("a.csv", $"id,name\n{before}2,24,screen\n3,c\n");
         await using var run = _folder.Records<Item>("a.csv");
         await _folder.ReadAsync(run);
         Assert.NotNull(run.Bad);
@@ -90,6 +90,37 @@ public sealed class BadRecordTests : IDisposable
         await run.RestartAsync(() => Write("a.csv", $"id,name\n{before}2,\"24\"\" screen\"\n3,c\n"));
 
         Assert.Equal([new Item(2, "24\" screen"), new Item(3, "c")], await _folder.ReadAsync(run));
+    }
+
+    [Theory]
+    [InlineData("a.csv")]
+    [InlineData("a.csv.gz")]
+    public async Task TotalsRows_AndRepeatedHeaders_AreNoEvents_AlsoAfterARestartOrABadRow(string name)
+    {
+        Write(name, "Stock\nname,id\n5\" bolt,1\nnut,2\nSubtotal,3\nname,id\nx,y\npin,4\nTotal,9\nGrand Total,16\nend,5\n");
+        await using var run = _folder.Records<Item>(name);
+
+        Assert.Equal([new Item(1, "5\" bolt")], await _folder.ReadAsync(run, 1));
+        await run.RestartAsync();
+        Assert.Equal([new Item(2, "nut")], await _folder.ReadAsync(run));
+        Assert.Equal("x,y", run.Bad?.Event);
+        run.Readers.Single().PassBad();
+        Assert.Equal([4, 9, 5], (await _folder.ReadAsync(run)).Select(item => item.Id));
+        Assert.EndsWith("line 9", run.Readers.Single().PlaceOf(1));
+    }
+
+    [Fact]
+    public async Task TotalsRows_ThatAreAppendedLater_AreNoEvents()
+    {
+        Write("a.csv", "name,id\n");
+        await using var run = _folder.Records<Item>("a.csv");
+        foreach (var id in new[] { 1, 10, 100 })
+        {
+            File.AppendAllText(_folder.File("a.csv"), $"a,{id}\nb,{id}\n");
+            Assert.Equal(2, (await _folder.ReadAsync(run)).Count);
+            File.AppendAllText(_folder.File("a.csv"), $"Total,{2 * id}\n");
+            Assert.Empty(await _folder.ReadAsync(run));
+        }
     }
 
     [Fact]

@@ -278,14 +278,13 @@ public sealed class FileSourceTests : IDisposable
         foreach (var folder in new[] { "city=Ulm", "_temporary/city=Hof" })
         {
             Directory.CreateDirectory(_folder.File(folder));
-            File.WriteAllText(_folder.File($"{folder}/a.csv"), "note;product_id;price\n;1;1.234\n;2;2,5\nTotal;0;1.236,5\n");
+            File.WriteAllText(_folder.File($"{folder}/a.csv"), "note;product_id;price\n;1;1.234\n;2;2,5\nTotal;3;1.236,5\n");
         }
 
         await using var run = Csv(_folder.Path);
         Assert.Equal([new Sale(1, "Ulm", 1234)], await ReadAsync(run, 1));
         await run.RestartAsync();
-        Assert.Equal([new Sale(2, "Ulm", 2.5m), new Sale(0, "Ulm", 1236.5m)], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains("a.csv looks like a row of totals"));
+        Assert.Equal([new Sale(2, "Ulm", 2.5m)], await ReadAsync(run));
 
         File.AppendAllText(_folder.File("city=Ulm/a.csv"), ";3;2.500\n");
         await run.RestartAsync();
@@ -299,12 +298,23 @@ public sealed class FileSourceTests : IDisposable
     {
         File.Copy(Path.Combine(Repository.Root, "tests", "data", "pipelines", name), _folder.File(name));
         await using var run = new SourceRun<Key>(() => new CsvFileSource<Key>(
-            new(_folder.Path) { Options = new() { Sheet = "Sales" } }, Options.Create(new ClusterDataOptions()),
+            new(_folder.Path, new() { Sheet = "Sales" }), Options.Create(new ClusterDataOptions()),
             new Logger<CsvFileSource<Key>>(_loggers), _time));
 
         Assert.Equal([new Key(first)], await ReadAsync(run, 1));
         await run.RestartAsync();
         Assert.Equal(Enumerable.Range(first + 1, count - 1), (await ReadAsync(run)).Select(key => key.Id));
+    }
+
+    [Fact]
+    public async Task Workbook_WithSeveralSheets_IsWaitedFor_UntilOneIsNamed()
+    {
+        File.Copy(Path.Combine(Repository.Root, "tests", "data", "pipelines", "openpyxl.xlsx"), _folder.File("a.xlsx"));
+        _time.Advance(TimeSpan.FromMinutes(2));
+        await using var run = Csv(_folder.Path);
+
+        Assert.Empty(await ReadAsync(run));
+        Assert.Contains("Use Sheet in CsvOptions", run.Waiting);
     }
 
     /// <summary>An upgrade finds the position of a source or sink by this text.</summary>

@@ -5,7 +5,6 @@ using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Inputs.Stored;
 using Cluster.Tests.Formats;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tests.Streams.Inputs;
 
@@ -193,7 +192,7 @@ public sealed class StoredSourceTests : IDisposable
         using var local = new SourceFolder();
         File.WriteAllText(local.File("app1.log"), "one\n");
         await using var stored = new SourceRun<string>(() => new StoredFileSource<string>(
-            "store://main/in/app[1].log", null, new TextLines(), _stores, MaxLineBytes, TimeProvider.System, NullLogger.Instance)
+            "store://main/in/app[1].log", null, new TextLines(), _stores, MaxLineBytes, TimeProvider.System)
         {
             Globbing = globbing,
         });
@@ -206,7 +205,7 @@ public sealed class StoredSourceTests : IDisposable
     }
 
     private SourceRun<T> Run<T>(LineFormat<T> format) => new(
-        () => new StoredFileSource<T>("store://main/in", null, format, _stores, MaxLineBytes, TimeProvider.System, NullLogger.Instance));
+        () => new StoredFileSource<T>("store://main/in", null, format, _stores, MaxLineBytes, TimeProvider.System));
 
     private Task PutAsync(string name, string text) => PutAsync(name, Encoding.UTF8.GetBytes(text));
 

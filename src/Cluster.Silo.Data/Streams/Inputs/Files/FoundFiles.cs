@@ -290,12 +290,12 @@ internal sealed class FoundFiles(
         {
             // A file that is still being written may become readable, unless its format is the cause. A deleted file is ignored.
             var exists = File.Exists(file.Path);
-            if (file.IsQuiescent && exists)
+            if (file.IsQuiescent && exists && !e.NeedsOption)
                 Warn($"{e.Message} It is left out.");
 
             var mayGrow = exists && !file.IsQuiescent;
             var mayBeRead = mayGrow && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
-            return file with { Waiting = mayBeRead ? e.Message : null };
+            return file with { Waiting = mayBeRead || e.NeedsOption ? e.Message : null };
         }
     }
 }

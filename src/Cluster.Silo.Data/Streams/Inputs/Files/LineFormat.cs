@@ -71,15 +71,15 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
     public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) =>
         new CsvReader<T>(next, options, maxLineBytes, isGrowing: true, shape);
 
-    public override bool IsHeader(ReadOnlySpan<byte> line, int number) => options.HasTitles && number == 0;
+    public override bool IsHeader(ReadOnlySpan<byte> line, int number) => options.HasHeader && number == 0;
 
-    public override bool BeginsWithHeader(ReadOnlySpan<byte> lines) => options.HasTitles || lines.StartsWith("sep="u8);
+    public override bool BeginsWithHeader(ReadOnlySpan<byte> lines) => options.HasHeader || lines.StartsWith("sep="u8);
 
     /// <summary>A row takes several lines only within a value that is quoted from its beginning to its end.</summary>
     public override int EndOfRecord(ReadOnlySpan<byte> lines)
     {
         var firstLine = EndOfLine(lines);
-        if (lines[..firstLine].Count(Quote) % 2 == 0)
+        if (options.Quoting == false || lines[..firstLine].Count(Quote) % 2 == 0)
             return firstLine;
 
         for (var at = 0; ;)
@@ -103,7 +103,7 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
 
     public override int EndOfRegular(ReadOnlySpan<byte> lines)
     {
-        var at = lines.Contains(Quote) ? 0 : lines.Length;
+        var at = options.Quoting != false && lines.Contains(Quote) ? 0 : lines.Length;
         while (at < lines.Length)
         {
             var length = EndOfLine(lines[at..]);

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 /// Parses the UTF-8 lines of one file with the reader that jobs use, and isolates the records that the reader refuses. A reader is of
 /// no use after a failure, so it starts again with the file's first good records, from which it learns the header.
 /// </summary>
-internal sealed partial class RecordParser<T>
+internal sealed partial class RecordParser<T> : IDisposable
 {
     private const int HeadBytes = 16 * 1024;
     private const int MaxTitleRows = 20;
@@ -30,11 +30,11 @@ internal sealed partial class RecordParser<T>
     private bool _sawBadRecord;
 
     public RecordParser(
-        LineFormat<T> format, TextFormat text, string path, Func<int, byte[]> readHead, Action<string> warn, int maxLineBytes)
+        LineFormat<T> format, TextFormat text, string path, Func<int, byte[]> readHead, Func<Stream> openText, int maxLineBytes)
     {
         (_format, _text, _path) = (format, text, path);
         _reader = format.CreateReader(_collector, maxLineBytes);
-        (_reader.ReadHead, _reader.Warn) = (readHead, warn);
+        (_reader.ReadHead, _reader.OpenText) = (readHead, openText);
     }
 
     /// <summary>Puts a line's number into an error of <see cref="Parse"/>: the reader counts only the lines that it was given.</summary>
@@ -53,7 +53,7 @@ internal sealed partial class RecordParser<T>
         for (var size = 64L * 1024; _format.NeedsBeginning && _head.WrittenCount == 0 && position > 0; size *= 2)
         {
             ReadOnlySpan<byte> rest = readHead((int)Math.Min(size, position));
-            while (_head.WrittenCount < HeadBytes && Parse(rest, [], isFinal: false).Length is > 0 and var length)
+            while (_head.WrittenCount < HeadBytes && Parse(rest, null, [], isFinal: false).Length is > 0 and var length)
                 rest = rest[length..];
 
             if (size >= position)
@@ -63,13 +63,14 @@ internal sealed partial class RecordParser<T>
 
     /// <summary>Parses the good records at the beginning of some lines, or finds that the first one is bad.</summary>
     /// <param name="lines">Whole lines.</param>
+    /// <param name="line">The number of the first one in the file; null if the records will be discarded.</param>
     /// <param name="records">Takes the records.</param>
     /// <param name="isFinal">Whether a quote that is still open will never be closed.</param>
     /// <returns>The length of the good records, or that of the bad one with its error. 0 while the first record has no end.</returns>
     /// <exception cref="InputException">The header does not fit, so no record can be read.</exception>
-    public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, List<T> records, bool isFinal)
+    public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, long? line, List<T> records, bool isFinal)
     {
-        if (!_sawBadRecord && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records) is null)
+        if (!_sawBadRecord && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], line, records) is null)
             return (whole, null);
 
         var (good, end, rows) = (0, 0, 0);
@@ -81,9 +82,10 @@ internal sealed partial class RecordParser<T>
                 break;
 
             end += length > 0 ? length : LineFormat<T>.EndOfLine(lines[end..]);
-            error = Read(lines[good..end], records);
+            error = Read(lines[good..end], line, records);
             if (error is null)
             {
+                line += lines[good..end].Count((byte)'\n');
                 good = end;
             }
             else if (good > 0 || _head.WrittenCount > 0 || !_format.BeginsWithHeader(lines))
@@ -103,7 +105,7 @@ internal sealed partial class RecordParser<T>
     }
 
     /// <summary>For each of the records that <see cref="Parse"/> made of some lines, the number of line feeds before it.</summary>
-    public int[] LinesOf(ReadOnlySpan<byte> lines, int count)
+    public int[] LinesOf(ReadOnlySpan<byte> lines, long firstLine, int count)
     {
         var rows = new Stack<(Range Bytes, int Line)>();
         for (int at = 0, line = 0, end; at < lines.Length; line += lines[at..end].Count((byte)'\n'), at = end)
@@ -117,25 +119,27 @@ internal sealed partial class RecordParser<T>
         while (records.Count < count && rows.TryPop(out var row))
         {
             var before = records.Count;
-            Read(lines[row.Bytes], records);
+            Read(lines[row.Bytes], firstLine + row.Line, records);
             found.AsSpan(Math.Max(0, count - records.Count)..(count - before)).Fill(row.Line);
         }
 
         return found;
     }
 
+    public void Dispose() => (_reader as IDisposable)?.Dispose();
+
     [GeneratedRegex(@"(?<=^Line | in line )\d+(\W\d{3})*")]
     private static partial Regex LineNumber();
 
     /// <summary>Adds all records of some lines, or none and returns the error.</summary>
-    private string? Read(ReadOnlySpan<byte> lines, List<T> records)
+    private string? Read(ReadOnlySpan<byte> lines, long? line, List<T> records)
     {
         if (_text.ValidLength(lines) is var valid && valid < lines.Length)
             return _text.Refusal(_path, lines[..valid].Count((byte)'\n') + 1);
 
         Begin();
         var before = records.Count;
-        _collector.Records = records;
+        (_collector.Records, _reader.FirstLine) = (records, line);
         try
         {
             _reader.Read(lines);
@@ -146,7 +150,9 @@ internal sealed partial class RecordParser<T>
             // The constructor of the user's type may throw anything.
             _isBegun = false;
             records.RemoveRange(before, records.Count - before);
-            return e is InputException or TableException ? e.Message : $"Line 1 of {_path} cannot be read: {e.GetType().Name}: {e.Message}";
+            return e is InputException or TableException
+                ? CsvRemedies.Explain(e)
+                : $"Line 1 of {_path} cannot be read: {e.GetType().Name}: {e.Message}";
         }
 
         // A last row without a line feed may have left a quote open.
@@ -167,9 +173,10 @@ internal sealed partial class RecordParser<T>
         if (_isBegun)
             return;
 
-        _collector.Records = [];
+        (_collector.Records, _reader.FirstLine) = ([], null);
         _reader.Begin(new FileRange(new InputFile(_path, 0, 0) { Format = TextFormat.Plain with { CanSplit = false } }, 0, 0));
         _reader.Read(_head.WrittenSpan);
+        _reader.End();
         _isBegun = true;
     }
 

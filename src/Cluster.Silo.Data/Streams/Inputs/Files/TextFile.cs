@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
@@ -35,9 +36,6 @@ internal sealed partial class TextFile : IDisposable
     public FileKey Key { get; }
 
     public TextFormat Format { get; }
-
-    /// <summary>The warnings about a workbook, available after the first read.</summary>
-    public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>Opens a file.</summary>
     /// <param name="path">The file.</param>
@@ -84,7 +82,7 @@ internal sealed partial class TextFile : IDisposable
         }
         catch (TableException e)
         {
-            throw new InputException(e.Message, e);
+            throw new InputException(CsvRemedies.Explain(e), e);
         }
     }
 
@@ -96,18 +94,21 @@ internal sealed partial class TextFile : IDisposable
         return Format.Decode(head[..LineFeeds.EndOfLast(head, Format.LineFeed)]).ToArray();
     }
 
+    /// <summary>Opens the whole text as UTF-8, independently of other reads.</summary>
+    public Stream OpenText() => Format.Open(OpenBytes(), Path);
+
+    /// <summary>A workbook needs random access. This object keeps ownership of the handle.</summary>
+    private Stream OpenBytes() => Format.Container == TextContainer.Workbook
+        ? new FileStream(new SafeFileHandle(_file.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
+        : new HandleStream(Path, _file);
+
     private int Decompress(Span<byte> buffer, long at)
     {
         if (_text is null || at < _textAt - _recent.WrittenCount)
         {
             _text?.Dispose();
             _text = null;
-
-            // A workbook needs random access. This object keeps ownership of the handle.
-            Stream bytes = Format.Container == TextContainer.Workbook
-                ? new FileStream(new SafeFileHandle(_file.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
-                : new HandleStream(Path, _file);
-            _text = Format.Decompress(bytes, Path);
+            _text = Format.Decompress(OpenBytes(), Path);
             _textAt = 0;
             _recent.ResetWrittenCount();
         }

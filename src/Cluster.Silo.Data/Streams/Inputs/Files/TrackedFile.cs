@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Hashing;
 using Cluster.Formats;
 using Cluster.Silo.Files;
-using Cluster.Silo.Files.Records;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
@@ -73,9 +72,6 @@ internal sealed class TrackedFile<T>(
             }
 
             file.ThrowIfCut();
-            foreach (var warning in file.Warnings)
-                files.Warn(WorkbookWarning.WithRemedy(warning));
-
             Close();
             (_file, _before) = (file, (Before(file, Progress.At), Before(file, Progress.Seen)));
             Progress = Progress with { Path = path, Key = file.Key, HasLeft = false };
@@ -84,7 +80,7 @@ internal sealed class TrackedFile<T>(
         catch (InputException e)
         {
             // A compressed file may be complete soon. A deleted file is ignored.
-            var isDamaged = file?.IsQuiescent(time) == true;
+            var isDamaged = file?.IsQuiescent(time) == true && !e.NeedsOption;
             Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
             if (isDamaged)
                 files.Warn($"{e.Message} It is left out.");
@@ -106,6 +102,7 @@ internal sealed class TrackedFile<T>(
 
     public void Close()
     {
+        _parser?.Dispose();
         _file?.Dispose();
         (_file, _parser, _places, Waiting, IsSettled) = (null, null, null, null, false);
         _records.Clear();
@@ -227,12 +224,12 @@ internal sealed class TrackedFile<T>(
         lines = lines[..(isFinal ? lines.Length : LineFeeds.EndOfLast(lines, lineFeed))];
         var decoded = file.Format.Decode(lines);
         var parser = _parser ??= CreateParser(file);
-        var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
+        var (length, error) = parser.Parse(decoded, line, _records, isFinal || isLimit);
         var hasUnparsedRest = length == 0 && isEnd && !lines.IsEmpty;
         if (hasUnparsedRest && files.IsOverdue(file.Key, Progress.At))
         {
             // A growing file never counts as complete, so an unclosed quote needs its own timeout.
-            (length, error) = parser.Parse(decoded, _records, isFinal: true);
+            (length, error) = parser.Parse(decoded, line, _records, isFinal: true);
         }
 
         if (length == 0)
@@ -249,7 +246,7 @@ internal sealed class TrackedFile<T>(
             return Refuse(decoded[..length], line, error);
 
         var (kept, count) = (format.IsRecordPerLine ? null : decoded[..length].ToArray(), _records.Count);
-        _places = new RecordPlaces(Progress.Path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
+        _places = new RecordPlaces(Progress.Path, line, kept is null ? null : new(() => parser.LinesOf(kept, line, count)));
         _next = Math.Min(Progress.Taken, count);
         _before.Seen = _afterBuffer.Before;
         var behind = _afterBuffer.Progress = _afterBuffer.Progress with { Taken = Progress.Taken - _next };
@@ -305,7 +302,7 @@ internal sealed class TrackedFile<T>(
 
     private RecordParser<T> CreateParser(TextFile file)
     {
-        var parser = new RecordParser<T>(format, file.Format, Progress.Path, file.Head, files.Warn, maxLineBytes);
+        var parser = new RecordParser<T>(format, file.Format, Progress.Path, file.Head, file.OpenText, maxLineBytes);
         parser.Resume(Progress.At - file.Format.MarkBytes, file.Head);
         return parser;
     }

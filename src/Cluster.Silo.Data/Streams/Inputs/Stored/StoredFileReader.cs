@@ -106,8 +106,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
                 return false;
             }
 
-            _text.Warnings.Select(WorkbookWarning.WithRemedy).ToList().ForEach(source.Warn);
-            _parser = new RecordParser<T>(source.Format, file.Format, path, Head, source.Warn, source.MaxLineBytes);
+            _parser = new RecordParser<T>(source.Format, file.Format, path, Head, () => TextStream.Open(file), source.MaxLineBytes);
             _parser.Resume(_text.Position.At, Head);
             return true;
 
@@ -115,7 +114,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         }
         catch (Exception e) when (IsDamage(e))
         {
-            RefuseRest(found.Version, e.Message);
+            RefuseRest(found.Version, CsvRemedies.Explain(e));
             return false;
         }
     }
@@ -131,7 +130,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         }
         catch (Exception e) when (IsDamage(e))
         {
-            RefuseRest(text.Position.Version, e.Message);
+            RefuseRest(text.Position.Version, CsvRemedies.Explain(e));
         }
     }
 
@@ -156,7 +155,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         }
 
         var (parser, records) = (_parser!, new List<T>());
-        var (length, error) = parser.Parse(lines, records, isFinal: isLimit || (isEnd && lines.Length == ahead.Length));
+        var (length, error) = parser.Parse(lines, line, records, isFinal: isLimit || (isEnd && lines.Length == ahead.Length));
         lines = lines[..length];
         text.Advance(length);
         if (error is not null)
@@ -166,7 +165,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         else if (length > 0)
         {
             var (kept, count) = (source.Format.IsRecordPerLine ? null : lines.ToArray(), records.Count);
-            _places = new RecordPlaces(path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
+            _places = new RecordPlaces(path, line, kept is null ? null : new(() => parser.LinesOf(kept, line, count)));
             records.ForEach(events.Add);
 
             // The end counts together with the last events, so the file may be deleted as soon as their results are published.
@@ -196,6 +195,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
 
     private void Close()
     {
+        _parser?.Dispose();
         _text?.Dispose();
         (_text, _parser) = (null, null);
     }

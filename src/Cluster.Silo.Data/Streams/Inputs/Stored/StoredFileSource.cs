@@ -5,20 +5,18 @@ using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Streams;
-using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Inputs.Stored;
 
 /// <summary>The files that a store path matches. A stored file appears whole and is never renamed, so its path names its part.</summary>
 internal sealed class StoredFileSource<T>(
-    string path, string? encoding, LineFormat<T> format, FileStores stores, int maxLineBytes, TimeProvider time, ILogger logger)
+    string path, string? encoding, LineFormat<T> format, FileStores stores, int maxLineBytes, TimeProvider time)
     : IStreamSource<T>, IFileSource
 {
     /// <summary>How long a replaced file may go unnoticed. Stores charge for each listing.</summary>
     private static readonly TimeSpan ListingLifetime = TimeSpan.FromSeconds(5);
 
     private readonly (FileStore Store, string Key) _place = stores.Resolve(path);
-    private readonly ConcurrentDictionary<string, bool> _warned = [];
     private Task<Dictionary<string, string>>? _versions;
     private long _listedAt;
 
@@ -56,13 +54,6 @@ internal sealed class StoredFileSource<T>(
 
     /// <exception cref="InputException">The file cannot be read.</exception>
     public InputFile Inspect(InputFile file) => file.Inspect(encoding, format.Workbooks);
-
-    /// <summary>Logs a warning once, however often it is found.</summary>
-    public void Warn(string message)
-    {
-        if (_warned.TryAdd(message, true))
-            logger.FileNoticed(message);
-    }
 
     private async Task<Dictionary<string, string>> ListAsync(CancellationToken cancellationToken)
     {

@@ -1,4 +1,3 @@
-using Cluster.Formats;
 using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Streams.Inputs.Stored;
@@ -23,8 +22,6 @@ internal sealed class StoredText : IDisposable
     }
 
     public StoredPosition Position { get; private set; }
-
-    public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>The next bytes, valid until the next call. Fewer than asked for only at the end of the text.</summary>
     public ReadOnlySpan<byte> Peek(int length)

@@ -96,7 +96,7 @@ internal static class CsvEvents
         for (var i = 0; i < Math.Min(count, layout.Titles.Length); i++)
         {
             if (Array.IndexOf(layout.Columns, i) < 0 && !new CsvField(row.Reader.Current[i].Span).Text.IsEmpty)
-                return row.Options.HasTitles ? layout.Titles[i] : $"column{i}";
+                return row.Options.HasHeader ? layout.Titles[i] : $"column{i}";
         }
 
         return null;

@@ -110,11 +110,13 @@ internal sealed class SourceColumns(
     /// <summary>CSV files get the columns that a query finds in them.</summary>
     private async Task<SqlField[]> OfCsvAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
     {
-        if (source.Options with { Separator = null, HasTitles = true } != new Cluster.Data.CsvOptions())
+        if (source.Options with { Separator = null, HasHeader = true, Sheet = null, Quoting = null } != new Cluster.Data.CsvOptions())
             throw new SqlFailedException($"With encoding, decimal_separator or day_first, no columns are inferred. {Remedy}");
 
         var options = (source.Options.Separator is { } separator ? $", delim = {SqlText.Quoted($"{separator}")}" : "")
-            + (source.Options.HasTitles ? "" : ", header = false");
+            + (source.Options.HasHeader ? "" : ", header = false")
+            + (source.Options.Sheet is { } sheet ? $", sheet = {SqlText.Quoted(sheet)}" : "")
+            + (source.Options.Quoting is { } quotes ? $", quote = {SqlText.Quoted(quotes ? "\"" : "")}" : "");
         var isFolder = Directory.Exists(source.Name) || (StorePaths.IsStorePath(source.Name) && !Path.HasExtension(source.Name));
         var rows = isFolder && options.Length == 0 ? SqlText.Quoted(source.Name) : $"read_csv({SqlText.Quoted(source.Name)}{options})";
         var columns = Described(await queries.RunAsync(Question($"DESCRIBE FROM {rows}"), stop), NotInferred(source));

@@ -45,7 +45,7 @@ internal static class FollowCall
             SqlSourceKind.View => [],
             _ when function != "follow" => ["columns"],
             SqlSourceKind.Json => ["columns", "format", "encoding"],
-            SqlSourceKind.Csv => ["columns", "format", "encoding", "delim", "header", "decimal_separator", "day_first"],
+            SqlSourceKind.Csv => ["columns", "format", "encoding", "delim", "header", "quote", "sheet", "decimal_separator", "day_first"],
             _ => ["format", "encoding"],
         };
         if (given.Except(allowed).FirstOrDefault() is { } unknown)
@@ -66,7 +66,11 @@ internal static class FollowCall
             case "encoding":
                 return source with { Options = source.Options with { Encoding = reader.Text() } };
             case "header":
-                return source with { Options = source.Options with { HasTitles = Flag(reader) } };
+                return source with { Options = source.Options with { HasHeader = Flag(reader) } };
+            case "sheet":
+                return source with { Options = source.Options with { Sheet = reader.Text() } };
+            case "quote":
+                return source with { Options = source.Options with { Quoting = HasQuote(reader) } };
             case "day_first":
                 return source with { Options = source.Options with { DayFirst = Flag(reader) } };
             case "delim":
@@ -98,6 +102,9 @@ internal static class FollowCall
 
     public static bool Flag(StatementReader reader) =>
         !reader.Take("false") && (reader.Take("true") ? true : throw reader.Expected("true or false"));
+
+    private static bool HasQuote(StatementReader reader) =>
+        reader.Text() is var quote and ("" or "\"") ? quote.Length > 0 : throw reader.Error("Give '\"', or '' for files without quoting.");
 
     private static char OneOf(string letters, StatementReader reader) =>
         reader.Text().Replace("\\t", "\t", StringComparison.Ordinal) is [var only] && letters.Contains(only, StringComparison.Ordinal)
