@@ -20,13 +20,29 @@ internal static partial class TotalsRow
     private static readonly SearchValues<string> Stems =
         SearchValues.Create(["tota", "sum", "gesamt", "ergebnis"], StringComparison.OrdinalIgnoreCase);
 
+    // Each of the other words has one of these letters. In UTF-8, they begin with D0 or E8.
+    private static readonly SearchValues<char> OtherLetters = SearchValues.Create("гГ计計");
+
     /// <summary>Whether a field is a label such as Total, Grand Total, North Total or Total 2024.</summary>
     public static bool IsLabel(ReadOnlySpan<char> field) =>
-        field.Length <= MaxLabelLength && (field.ContainsAny(Stems) || !Ascii.IsValid(field)) && Label().IsMatch(field);
+        field.Length <= MaxLabelLength && (field.ContainsAny(Stems) || field.ContainsAny(OtherLetters)) && Label().IsMatch(field);
 
     /// <inheritdoc cref="IsLabel(ReadOnlySpan{char})"/>
     public static bool IsLabel(ReadOnlySpan<byte> field) =>
         field.Length is >= 3 and <= MaxLabelLength && !(field[0] <= '9' && field[^1] <= '9') && IsDecodedLabel(field);
+
+    /// <summary>False if no field of many rows can be a label. This is much faster than asking for each.</summary>
+    public static bool MayHaveLabel(ReadOnlySpan<byte> rows)
+    {
+        Span<char> part = stackalloc char[4096];
+        for (var at = 0; at < rows.Length; at += part.Length - MaxLabelLength)
+        {
+            var bytes = rows.Slice(at, Math.Min(part.Length, rows.Length - at));
+            if (bytes.ContainsAny((byte)0xD0, (byte)0xE8) || part[..Encoding.Latin1.GetChars(bytes, part)].ContainsAny(Stems))
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>Whether one of the first values of a row is a label.</summary>
     public static bool HasLabel(CsvTokenizer row)

@@ -35,6 +35,7 @@ internal sealed class CsvReader<T> : RecordReader, IDisposable
     private CsvRow? _row;
     private SearchValues<char> _blanks = null!;
     private bool _hasEmptyRecords;
+    private bool _mayHaveLabel;
     private CsvTotals? _totals;
     private long? _linesBefore;
 
@@ -104,6 +105,7 @@ internal sealed class CsvReader<T> : RecordReader, IDisposable
         var source = _row ??= FindLayout(text);
         var (rows, length) = CsvQuotes.Regulate(text, source.Layout.Dialect, isFinal, _range.File.Path, () => LineOf(1));
         var firstData = _range.Start == 0 ? source.Layout.Start.Line - _line : 0;
+        _mayHaveLabel = TotalsRow.MayHaveLabel(rows);
         using var reader = source.Reader = CsvLayout.Open(rows, source.Layout.Separator);
 
         // Sep does not report the line of the first row, and counts a carriage return within quotes as a line.
@@ -127,7 +129,7 @@ internal sealed class CsvReader<T> : RecordReader, IDisposable
     }
 
     private bool IsRecord(CsvRow source, SepReader.Row row, int line) => row.Span.ContainsAnyExcept(_blanks)
-        ? !source.Layout.IsHeader(row) && !(CsvTotals.HasLabel(row) && IsTotals(source.Layout, line))
+        ? !source.Layout.IsHeader(row) && !(_mayHaveLabel && CsvTotals.HasLabel(row) && IsTotals(source.Layout, line))
         : IsEmptyRecord(source, row);
 
     /// <summary>A stream that reads a file's first rows again, to learn the header, has no use for a labeled one.</summary>

@@ -102,6 +102,20 @@ public sealed class RoundTripTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("GESAMT")]
+    [InlineData("ИТОГО")]
+    [InlineData("合计")]
+    public void TotalsRow_IsLeftOut_WhereverItsLabelFalls(string label)
+    {
+        for (var length = 4070; length < 4085; length++)
+        {
+            var text = Encoding.UTF8.GetBytes($"name,count\n{new string('n', length)},1\nb,2\n{label},3\n");
+
+            Assert.Equal([1, 2], Read<Sparse>(ItemFormats.Csv, text, 1 << 16).Select(row => row.Count ?? 0));
+        }
+    }
+
     private static byte[] Written<T>(string format, T[] records)
     {
         var text = new RowWriter();
@@ -139,6 +153,7 @@ public sealed class RoundTripTests : IDisposable
             reader.Read(lines);
 
         reader.End();
+        (reader as IDisposable)?.Dispose();
         return records.Items;
     }
 
