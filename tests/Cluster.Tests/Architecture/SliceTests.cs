@@ -25,6 +25,7 @@ public sealed class SliceTests
         ("Streams", "Learning"), ("Data", "Learning"), // Predict calls published models.
         ("Learning", "Data"), ("Files", "Data"), // They use the options and exceptions of file readers.
         ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
+        ("Sql", "Data"), // The rows of a query become objects by the binder of pipelines.
         ("Graphs", "Learning"), ("Learning", "Graphs"), // Graph rounds run on the training driver and workers.
         ("Graphs", "Data"), ("Graphs", "Sql"), // Pregel ships functions as pipelines do, and edges may come from a query.
         ("Shapes", "Data"), // Stored types are described by the codecs of pipelines.
