@@ -35,7 +35,7 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
     /// <param name="isLenient">See <see cref="CsvTokenizer.IsLenient"/>.</param>
     public CsvTokenizer Rows(Stream text, long firstLine, string path, bool isLenient = false)
     {
-        var mayRepeat = HasHeader && !HasOnlyData && RepeatedHeader.CanBeTold(Names);
+        var mayRepeat = HasHeader && !HasOnlyData && RepeatedHeader.IsUnlikeData(Names);
 
         // The last name is compared first, because a byte-order mark may precede the first one.
         var column = mayRepeat ? Array.FindLastIndex(Names, name => name.Length > 0) : int.MaxValue;

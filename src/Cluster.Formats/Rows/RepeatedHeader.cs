@@ -6,7 +6,7 @@ namespace Cluster.Formats;
 internal static class RepeatedHeader
 {
     /// <summary>Whether a row that equals these names cannot be data.</summary>
-    public static bool CanBeTold(string[] names) =>
+    public static bool IsUnlikeData(string[] names) =>
         names.Length > 1 && Array.Exists(names, name => name.Length > 0 && !NumberText.IsNumber(Encoding.UTF8.GetBytes(name)));
 
     /// <summary>Whether a field repeats a name. The second file may have begun with a byte-order mark.</summary>

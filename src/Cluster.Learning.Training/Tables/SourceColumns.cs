@@ -58,7 +58,7 @@ internal sealed class SourceColumns
 
         SourceColumn WithMarkers(SourceColumn column, ColumnProfile fields)
         {
-            if (column.Kind == SourceColumnKind.Category && TellsCodeFromMissing(fields, settings))
+            if (column.Kind == SourceColumnKind.Category && KeepsCodeFromMissing(fields, settings))
             {
                 column = column with
                 {
@@ -82,7 +82,7 @@ internal sealed class SourceColumns
     }
 
     // A column that leaves its missing values empty means something else by NA.
-    private static bool TellsCodeFromMissing(ColumnProfile fields, CsvSettings settings) =>
+    private static bool KeepsCodeFromMissing(ColumnProfile fields, CsvSettings settings) =>
         fields.Markers.ContainsKey(CodeOrMarker) && !settings.NotMissing.Concat(settings.Missing ?? []).Contains(CodeOrMarker)
         && fields.Missing > fields.Markers.Where(one => settings.IsMissingCategory(Encoding.UTF8.GetBytes(one.Key))).Sum(one => one.Value);
 

@@ -14,7 +14,7 @@ internal sealed record CsvLayout(int[] Columns, CsvDialect Dialect, CsvStart Sta
     private const int MaxRowsAbove = 20;
 
     /// <summary>The column in which to look for a repeated header first; none if it could be data.</summary>
-    private readonly int _telling = Dialect.HasHeader && RepeatedHeader.CanBeTold(Dialect.Names)
+    private readonly int _lastNamed = Dialect.HasHeader && RepeatedHeader.IsUnlikeData(Dialect.Names)
         ? Array.FindLastIndex(Dialect.Names, title => title.Length > 0)
         : int.MaxValue;
 
@@ -103,11 +103,11 @@ internal sealed record CsvLayout(int[] Columns, CsvDialect Dialect, CsvStart Sta
     public bool IsHeader(SepReader.Row row)
     {
         // The first character rules out nearly all rows.
-        var field = _telling < row.ColCount ? row[_telling].Span : [];
-        if ((field is ['"', .. var rest] ? rest : field) is not [var first, ..] || (first != Titles[_telling][0] && first > '"'))
+        var field = _lastNamed < row.ColCount ? row[_lastNamed].Span : [];
+        if ((field is ['"', .. var rest] ? rest : field) is not [var first, ..] || (first != Titles[_lastNamed][0] && first > '"'))
             return false;
 
-        for (var column = _telling; column >= 0; column--)
+        for (var column = _lastNamed; column >= 0; column--)
         {
             if (!RepeatedHeader.Is(new CsvField(row[column].Span).Text, Titles[column]))
                 return false;
