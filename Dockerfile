@@ -3,9 +3,9 @@
 #   docker build --target dashboard -t cluster-dashboard .
 #   docker build --target command -t cluster-command .
 # docs/operations/deployment.md describes how to run them.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0
 # Users' code needs ICU and tzdata for cultures and time zones. This image has both; the Alpine and chiseled images do not.
-ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0
 
 FROM ${SDK_IMAGE} AS build
 WORKDIR /source

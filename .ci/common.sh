@@ -98,7 +98,7 @@ install_object_stores() {
     forbid_skips 'It needs (weed|minio|rclone) on the PATH'
   fi
   if ! command -v azurite-blob >/dev/null && command -v npm >/dev/null; then
-    npm install --prefix "$results/azurite" --silent --no-audit --no-fund --ignore-scripts --prefer-offline azurite@3.35
+    npm install --prefix "$results/azurite" --silent --no-audit --no-fund --ignore-scripts --prefer-offline azurite@3.38
     export PATH="$PATH:$results/azurite/node_modules/.bin"
     forbid_skips 'It needs azurite-blob on the PATH'
   fi
@@ -135,7 +135,7 @@ install_wine() {
 # Runs tests of a project as a Windows program. The timeout ends a runtime that has crashed, and that Wine keeps waiting.
 under_wine() { # PROJECT FILTER...
   runs=$((runs + 1))
-  timeout 20m "$CLUSTER_WINE/dotnet" "tests/$1/bin/Debug/net10.0/$1.dll" --no-ansi --no-progress "${@:2}" \
+  timeout 20m "$CLUSTER_WINE/dotnet" "tests/$1/bin/Debug/net11.0/$1.dll" --no-ansi --no-progress "${@:2}" \
     --results-directory "Z:$results" --report-xunit-trx --report-xunit-trx-filename "wine-$runs.trx" </dev/null || status=$?
 }
 

@@ -17,7 +17,9 @@ if (builder.ExecutionContext.IsRunMode)
     if (!options.GetValue("no-tour", false))
     {
         var dashboard = builder.CreateResourceBuilder<ProjectResource>("dashboard");
+#pragma warning disable CS0618 // AddDotnetProject would build and evaluate the project at each start (decision 31).
         builder.AddProject<Projects.Tour>("tour").WithReference(cluster).WaitFor(cluster).WaitFor(dashboard);
+#pragma warning restore CS0618
     }
 }
 

@@ -42,7 +42,7 @@ internal static class StartCommand
 
             foreach (var checkout in checkouts.Select(checkout => checkout.FullName))
             {
-                var cli = Path.Combine(checkout, "src", "Cluster.Cli", "bin", "Debug", "net10.0", "Cluster.Cli.dll");
+                var cli = Path.Combine(checkout, "src", "Cluster.Cli", "bin", "Debug", "net11.0", "Cluster.Cli.dll");
                 var tour = await InEmptyFolderAsync(
                     "dotnet", (folder, _) => TourAsync(checkout, folder, cancellationToken), [cli], cancellationToken);
                 times.Add(("dotnet run --project AppHost", checkout, tour));

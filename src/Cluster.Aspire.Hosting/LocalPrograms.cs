@@ -40,7 +40,9 @@ internal static class LocalPrograms
     public static IResourceBuilder<ProjectResource> AddServingProject<TProject>(
         this IDistributedApplicationBuilder builder, string name, int? port = null)
         where TProject : IProjectMetadata, new() =>
+#pragma warning disable CS0618 // AddDotnetProject would build and evaluate the project at each start (decision 31).
         builder.AddProject<TProject>(name, project => project.ExcludeLaunchProfile = project.ExcludeKestrelEndpoints = true)
+#pragma warning restore CS0618
             .WithHttpEndpoint(port: port, isProxied: false);
 
     /// <summary>

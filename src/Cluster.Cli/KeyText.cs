@@ -23,7 +23,7 @@ internal static class KeyText
             }
             else
             {
-                shown.Append(rune.ToString());
+                shown.Append(rune);
             }
         }
 

@@ -141,7 +141,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _deliveries.Writer.TryComplete();
-        await Task.WhenAny(CloseAsync(), Task.Delay(CloseTimeout)).ConfigureAwait(false);
+        await CloseAsync().WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     IChannel? IAsyncBasicConsumer.Channel => _channel;

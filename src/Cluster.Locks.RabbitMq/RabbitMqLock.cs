@@ -113,16 +113,17 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
     /// <summary>Waits for the lock, which was free a moment ago. Returns false if another client was faster.</summary>
     private async Task<bool> WaitUnlessBusyAsync(LockChannel channel, Task taking, CancellationTokenSource busy)
     {
-        while (await Task.WhenAny(taking, Task.Delay(CountInterval, Time)).ConfigureAwait(false) != taking)
+        while (true)
         {
+            await taking.WaitAsync(CountInterval, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (taking.IsCompleted)
+                return true;
             if (channel.HasTurn || await channel.CountConsumersAsync(busy.Token).ConfigureAwait(false) < 2)
                 continue;
             await busy.CancelAsync().ConfigureAwait(false);
             await taking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return taking.IsCompletedSuccessfully;
         }
-
-        return true;
     }
 
     private ClusterUnreachableException Unreachable(Exception? why)

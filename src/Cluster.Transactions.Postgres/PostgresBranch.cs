@@ -45,13 +45,6 @@ internal sealed class PostgresBranch(
         try
         {
             await (open ?? PreparedTransactions.OpenAsync)(connection, cancellationToken).ConfigureAwait(false);
-            if (new NpgsqlConnectionStringBuilder(connection.ConnectionString).Multiplexing)
-            {
-                throw new ArgumentException(
-                    "A data source with Multiplexing=true can't take part in transactions: it may run each command on another connection. "
-                    + "Set Multiplexing=false in its connection string, or use another data source here.");
-            }
-
             await PreparedTransactions.CheckAsync(connection, cancellationToken).ConfigureAwait(false);
             var transaction = await connection.BeginTransactionAsync(LevelOf(isolation), cancellationToken).ConfigureAwait(false);
             await ExecuteAsync(connection, $"SET LOCAL {Marker} = '{name}'", cancellationToken).ConfigureAwait(false);

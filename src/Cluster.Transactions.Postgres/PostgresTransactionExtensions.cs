@@ -29,9 +29,6 @@ public static class PostgresTransactionExtensions
     /// </param>
     /// <param name="isolation">The PostgreSQL isolation level. Only the first call for a data source sets it.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ArgumentException">
-    /// The data source uses multiplexing, so its commands may run on any connection. Remove <c>Multiplexing</c> from the connection string.
-    /// </exception>
     /// <exception cref="ClusterException">
     /// The server does not allow prepared transactions. The message names the setting to change.
     /// </exception>

@@ -4,92 +4,92 @@
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Learning.TrainingStatus</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Membership.ScalingAdvice</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Registers.PartitionDrill</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Registers.PartitionOutcome</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Registers.PartitionPhase</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:Cluster.Registers.PartitionSample</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:OrleansCodeGen.Cluster.Learning.Codec_TrainingStatus</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:OrleansCodeGen.Cluster.Membership.Codec_ScalingAdvice</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:OrleansCodeGen.Cluster.Registers.Codec_PartitionDrill</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0001</DiagnosticId>
     <Target>T:OrleansCodeGen.Cluster.Registers.Codec_PartitionSample</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Learning.ClusterLearning.ListTrainingsAsync(System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Membership.ClusterSilos.AdviseScalingAsync(System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
   <Suppression>
     <DiagnosticId>CP0002</DiagnosticId>
     <Target>M:Cluster.Registers.ClusterRegisters.PartitionDrillAsync(System.Int32,System.Threading.CancellationToken)</Target>
-    <Left>lib/net10.0/Cluster.dll</Left>
-    <Right>lib/net10.0/Cluster.dll</Right>
+    <Left>lib/net11.0/Cluster.dll</Left>
+    <Right>lib/net11.0/Cluster.dll</Right>
     <IsBaselineSuppression>true</IsBaselineSuppression>
   </Suppression>
 </Suppressions>

@@ -24,8 +24,10 @@ public sealed class ShutdownTests : IDisposable
             DisableDashboard = true,
         });
         var cluster = builder.AddCluster("cluster").WithSilos<Projects.Cluster_Node>(1, healthPath: "/health");
+#pragma warning disable CS0618 // AddDotnetProject would build the project while other tests run it.
         builder.AddProject<Projects.Cluster_Dashboard>("api", project => project.ExcludeLaunchProfile = true)
             .WithHttpEndpoint().WithReplicas(2).WithReference(cluster).WaitFor(cluster);
+#pragma warning restore CS0618
         await using var application = builder.Build();
         await application.StartAsync(limit.Token);
         await using var changes = application.ResourceNotifications.WatchAsync(limit.Token).GetAsyncEnumerator(limit.Token);

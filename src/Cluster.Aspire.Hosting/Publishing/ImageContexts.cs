@@ -65,7 +65,7 @@ internal sealed class ImageContexts(IDistributedApplicationBuilder builder, Canc
         }
 
         await WriteAsync(context, "Dockerfile", $$"""
-            ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+            ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0
             FROM ${RUNTIME_IMAGE}
             # A new volume inherits the owner of its mount point.
             RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data && install -d /files/out

@@ -18,7 +18,7 @@ internal sealed class SuggestCommand : CliCommand
         var word = line[start..];
         var candidates = Candidates(context.Arguments.RootCommandResult.Command, before, word);
         foreach (var candidate in candidates.Where(candidate => candidate.StartsWith(word, StringComparison.Ordinal)).Distinct())
-            await context.Terminal.Output.WriteAsync($"{candidate}\n");
+            await context.Terminal.Output.WriteAsync($"{candidate}\n", cancellationToken);
 
         return ExitCode.Ok;
     }

@@ -203,7 +203,9 @@ internal sealed class WorkbookText : RowText
 
         // Postal codes are often numbers with the format 00000.
         double number when double.IsInteger(number) && Math.Abs(number) < 1e18 => ((long)number).ToString(
-            _reader.GetNumberFormatString(column) is { } format && !format.AsSpan().ContainsAnyExcept('0') ? format : null,
+            _reader.GetNumberFormatString(column, CultureInfo.InvariantCulture) is { } format && !format.ContainsAnyExcept('0')
+                ? format
+                : null,
             CultureInfo.InvariantCulture),
         double number => number.ToString(CultureInfo.InvariantCulture),
 

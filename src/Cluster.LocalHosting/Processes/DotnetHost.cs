@@ -15,7 +15,7 @@ internal static class DotnetHost
     /// <exception cref="CannotStartException">Neither exists.</exception>
     public static string Find()
     {
-        // .../dotnet/shared/Microsoft.NETCore.App/10.0.x/
+        // .../dotnet/shared/Microsoft.NETCore.App/11.0.x/
         var host = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", Name));
         return File.Exists(host) ? host
             : MachineServers.FindExecutable("dotnet")

@@ -178,7 +178,7 @@ public sealed class TrainedModel
             if (Warning is { } handlers)
                 handlers(this, warning);
             else
-                await Console.Error.WriteLineAsync($"warning: {warning}").ConfigureAwait(false);
+                await Console.Error.WriteLineAsync($"warning: {warning}", cancellationToken).ConfigureAwait(false);
         }
 
         return result;

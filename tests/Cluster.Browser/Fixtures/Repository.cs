@@ -5,7 +5,7 @@ internal static class Repository
 {
     private static readonly string Root = TestKit.Repository.Root;
 
-    /// <summary>The configuration and framework that the tests were built with: <c>Debug/net10.0</c>.</summary>
+    /// <summary>The configuration and framework that the tests were built with: <c>Debug/net11.0</c>.</summary>
     private static readonly string Flavour = Path.GetRelativePath(
         Path.Combine(Root, "tests", "Cluster.Browser", "bin"), AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
 

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Training;
 public sealed class SupportVectorTests
 {
     private static readonly JsonElement[] Stored =
-        [.. JsonDocument.Parse(File.ReadAllText(Tables.PathOf("vectors.json"))).RootElement.EnumerateArray()];
+        [.. JsonElement.Parse(File.ReadAllText(Tables.PathOf("vectors.json"))).EnumerateArray()];
 
     public static TheoryData<int> References => [.. Enumerable.Range(0, Stored.Length)];
 

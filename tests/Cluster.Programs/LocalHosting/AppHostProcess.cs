@@ -155,7 +155,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
 
     private static string StandInProgram()
     {
-        // .../tests/Cluster.Programs/bin/CONFIGURATION/net10.0/
+        // .../tests/Cluster.Programs/bin/CONFIGURATION/net11.0/
         var output = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         return Path.Combine(
             output.Parent!.Parent!.Parent!.Parent!.FullName, "Cluster.StandIn", "bin", output.Parent.Name, output.Name, "Cluster.StandIn");

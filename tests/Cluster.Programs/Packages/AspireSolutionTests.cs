@@ -139,7 +139,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     private async Task<long> RunReadmeAsync()
     {
         var readme = await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), Cancelled);
-        await WriteAppHostAsync(CSharp().Matches(readme)[1].Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Api", "Grains");
+        await WriteAppHostAsync(CSharp().Matches(readme)[1].Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Grains");
 
         await StartAsync();
         var token = await NumberAsync("lock");
@@ -160,14 +160,15 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     {
         var sdk = Sdk().Match(File.ReadAllText(Path.Combine(ClusterCommand.Repository, "AppHost", "AppHost.csproj"))).Value;
         var program = $"var builder = DistributedApplication.CreateBuilder(args);\n{lines}\nbuilder.Build().Run();";
-        return _packages.WriteAsync("AppHost", program, ["Cluster.Aspire.Hosting"], sdk, references: references);
+        string[] packages = ["Cluster.Aspire.Hosting", $"Aspire.Hosting.Dotnet/{sdk.Split('/')[1]}"];
+        return _packages.WriteAsync("AppHost", program, packages, sdk, references: references);
     }
 
     /// <summary>Builds the solution, starts its AppHost, and waits until the API is healthy.</summary>
     private async Task StartAsync(params string[] arguments)
     {
         await PackedLibraries.DotnetAsync(_folder.File("AppHost"), [], "build");
-        var start = new ProcessStartInfo("dotnet", [_folder.File("AppHost/bin/Debug/net10.0/AppHost.dll"), .. arguments])
+        var start = new ProcessStartInfo("dotnet", [_folder.File("AppHost/bin/Debug/net11.0/AppHost.dll"), .. arguments])
         {
             WorkingDirectory = _folder.File("AppHost"),
             RedirectStandardOutput = true,

@@ -75,7 +75,7 @@ internal sealed partial class ManifestDeployment(Podman podman, string folder)
             context = Path.Combine(folder, Path.GetFileNameWithoutExtension(source));
             await PackedLibraries.DotnetAsync(folder, [], "publish", source, "--output", context);
             await File.WriteAllTextAsync(Path.Combine(context, "Dockerfile"), $"""
-                ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+                ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0
                 FROM $RUNTIME_IMAGE
                 WORKDIR /app
                 COPY . .

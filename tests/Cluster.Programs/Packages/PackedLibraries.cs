@@ -74,18 +74,23 @@ internal sealed class PackedLibraries(string folder)
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <OutputType>{(isProgram ? "Exe" : "Library")}</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>
               <ItemGroup>
-                {string.Concat(packages.Select(package => $"<PackageReference Include='{package}' Version='{Version}' />"))}
+                {string.Concat(packages.Select(ReferenceTo))}
                 {string.Concat((references ?? []).Select(other => $"<ProjectReference Include='../{other}/{other}.csproj' />"))}
               </ItemGroup>
             </Project>
             """,
             TestContext.Current.CancellationToken);
     }
+
+    /// <summary>A package of others has its version after a slash.</summary>
+    private static string ReferenceTo(string package) => package.Split('/') is [var name, var version]
+        ? $"<PackageReference Include='{name}' Version='{version}' />"
+        : $"<PackageReference Include='{package}' Version='{Version}' />";
 
     /// <summary>Runs <c>dotnet</c> and asserts that it succeeds.</summary>
     /// <returns>The standard output and standard error.</returns>

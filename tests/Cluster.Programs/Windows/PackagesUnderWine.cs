@@ -56,7 +56,7 @@ public sealed class PackagesUnderWine : IAsyncLifetime
     {
         await Packages.PackAsync("Cluster.Cli", "Cluster");
         await ZipFile.ExtractToDirectoryAsync(_folder.File($"feed/Cluster.Cli.{Packages.Version}.nupkg"), _folder.File("tool"));
-        var cli = _folder.File("tool/tools/net10.0/any/Cluster.Cli.dll");
+        var cli = _folder.File("tool/tools/net11.0/any/Cluster.Cli.dll");
         WriteScript("windows-cli", UnderWine(cli));
         Kill = await BuildAsync("Kill", "Array.ForEach(args, id => System.Diagnostics.Process.GetProcessById(int.Parse(id)).Kill());");
         WriteScript("linux-cli", $"""exec dotnet '{cli}' "$@" """);

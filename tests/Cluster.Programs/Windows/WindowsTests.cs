@@ -64,7 +64,7 @@ public sealed partial class WindowsTests(PackagesUnderWine packages) : IClassFix
             .Where(block => !block.Groups["other"].Success).Select(block => block.Groups["text"].Value);
         Directory.CreateDirectory(Path.Combine(_folder, "..", "Penguins"));
         Copy(Penguins, "tests/data/learning/penguins.csv");
-        Copy(packages.WindowsCli, "src/Cluster.Cli/bin/Debug/net10.0/Cluster.Cli");
+        Copy(packages.WindowsCli, "src/Cluster.Cli/bin/Debug/net11.0/Cluster.Cli");
 
         // Wine has no SDK, so the page's program is built here.
         var program = await packages.BuildAsync("Penguins", blocks["csharp"].Single());

@@ -20,7 +20,7 @@ public sealed class CommandTextTests
     [Fact]
     public void Command_OfACheckout_RunsItsProjectFromWhereOneStands()
     {
-        var program = Path.Combine(Repository.Root, "AppHost", "bin", "Debug", "net10.0");
+        var program = Path.Combine(Repository.Root, "AppHost", "bin", "Debug", "net11.0");
 
         Assert.Equal($"dotnet run --project {Path.Combine("src", "Cluster.Cli")} --", CommandText.OfCheckout(program, Repository.Root));
         Assert.Equal("dotnet run --project Cluster.Cli --", CommandText.OfCheckout(program, Path.Combine(Repository.Root, "src")));

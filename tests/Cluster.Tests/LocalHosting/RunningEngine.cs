@@ -48,7 +48,7 @@ internal sealed class RunningEngine : IAsyncDisposable
 
     public static LocalEngine Create(string folder, params string[] arguments)
     {
-        // .../tests/Cluster.Tests/bin/CONFIGURATION/net10.0/
+        // .../tests/Cluster.Tests/bin/CONFIGURATION/net11.0/
         var output = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var program = Path.Combine(
             output.Parent!.Parent!.Parent!.Parent!.FullName, "Cluster.StandIn", "bin", output.Parent.Name, output.Name,

@@ -64,8 +64,8 @@ internal sealed class RegisterInspector(
     /// <summary>Waits for the register map, without which all registers would appear absent.</summary>
     private async Task WaitUntilServedAsync()
     {
-        if (!configurations.Serving.IsCompleted)
-            await Task.WhenAny(configurations.Serving, Task.Delay(WaitTimeout, time));
+        await configurations.Serving.WaitAsync(WaitTimeout, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (!configurations.Serving.IsCompleted)
         {
             throw new QuorumUnreachableException(

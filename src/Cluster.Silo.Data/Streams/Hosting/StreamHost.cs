@@ -94,7 +94,8 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
     /// <summary>Responds before the caller times out. The caller then polls again and waits for the same work.</summary>
     private async Task<HostAnswer> WaitAsync<T>(Task<T> work, Func<T, HostAnswer> answer)
     {
-        await Task.WhenAny(work, Task.Delay(MaxWait, services.Time));
+        await ((Task)work).WaitAsync(MaxWait, services.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return work.IsCompleted ? answer(await work) : new HostAnswer(false);
     }
 }

@@ -52,7 +52,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         to.Write((byte)'\n');
     }
 
-    private static bool IsRow(JsonSerializerOptions options) => options.GetTypeInfo(typeof(T)).Kind == JsonTypeInfoKind.Object;
+    private static bool IsRow(JsonSerializerOptions options) => options.GetTypeInfo<T>().Kind == JsonTypeInfoKind.Object;
 
     private string SqlTypeOf(Type type, int depth) => Type.GetTypeCode(type) switch
     {

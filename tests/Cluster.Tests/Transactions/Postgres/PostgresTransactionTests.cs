@@ -172,21 +172,6 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IAsyncLi
             await ExecuteAsync($"ROLLBACK PREPARED 'another program''s {number}'");
     }
 
-    [LongFact]
-    public async Task EnlistAsync_DataSourceThatMultiplexes_IsRefused_WithTheSettingToChange()
-    {
-        await using var source = NpgsqlDataSource.Create($"{_source.ConnectionString};Multiplexing=true");
-        var refused = await Assert.ThrowsAsync<ArgumentException>(() => cluster.Client.Transactions.RunAsync(
-            async tx =>
-            {
-                await using var database = await tx.EnlistAsync(source, cancellationToken: Token);
-            },
-            Patient,
-            Token));
-
-        Assert.Contains("Multiplexing=false", refused.Message, StringComparison.Ordinal);
-    }
-
     private async Task ExecuteAsync(string sql)
     {
         await using var command = _source.CreateCommand(sql);

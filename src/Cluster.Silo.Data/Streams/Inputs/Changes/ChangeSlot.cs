@@ -203,7 +203,6 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         var builder = new NpgsqlConnectionStringBuilder(connectionString)
         {
             Pooling = false,
-            Multiplexing = false,
             MaxAutoPrepare = preparedStatements,
             Timezone = "UTC",
         };

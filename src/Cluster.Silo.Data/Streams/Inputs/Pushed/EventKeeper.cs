@@ -109,7 +109,8 @@ internal sealed class EventKeeper : SiloLoop
             pushed = _readers[log].Task;
         }
 
-        await Task.WhenAny(pushed, Task.Delay(wait, _time));
+        await pushed.WaitAsync(wait, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return await ReadAsync(log, after, limit, TimeSpan.Zero);
     }
 

@@ -46,7 +46,7 @@ internal sealed class ModelRows<T, TRow>(string modelName, IReadOnlyList<Delegat
     public Dictionary<string, JsonPropertyInfo>? ColumnsOf(ModelDescription model)
     {
         json.MakeReadOnly();
-        var row = json.GetTypeInfo(typeof(TRow));
+        var row = json.GetTypeInfo<TRow>();
         if (model.Report is null
             && (row.Kind == JsonTypeInfoKind.Enumerable || typeof(TRow) == typeof(byte[])
                 || (row.Kind, model.Inputs.Count) is (JsonTypeInfoKind.None, 1)))
