@@ -124,6 +124,7 @@ internal sealed class Database : IDisposable
         PackedReader.Register(connection);
         PostgresNumbers.Register(connection);
         DeletionFilter.Register(connection);
+        NumberFunctions.Register(connection);
         return connection;
     }
 }

@@ -24,7 +24,7 @@ internal static partial class FailureText
         }
 
         if (message.Contains("The CSV Reader does not support the encoding", StringComparison.Ordinal))
-            return "Beside other options, the encoding must be utf-8, utf-16 or latin-1. For another one, give no other option.";
+            return "Here the encoding must be utf-8, utf-16 or latin-1. For another one, give the path as a literal or a parameter.";
 
         if (CsvLine().Match(message) is { Success: true } line && CsvFile().Match(message) is { Success: true } file)
         {

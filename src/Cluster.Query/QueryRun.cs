@@ -88,6 +88,7 @@ internal static class QueryRun
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
             TextFiles.CheckCalls(database, uses.Sources.Where(source => tables.SourceOf(source) is null), parameters, request.Threads);
+            DoubtfulWork.Refuse(database, request, query, uses, tables, parameters);
             outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
             targets = new TargetTypes(database, tables, written, parameters);
             typed = targets.Choose(request, query, uses);
@@ -136,7 +137,7 @@ internal static class QueryRun
 
         CatalogTables.Create(database, query.Tables, uses.Columns);
         StoreFiles.FetchNoted();
-        TextFiles.CheckCompressed(database, request.Threads);
+        tables.CheckCompressed(database);
 
         // A statement that writes converts its input anyway.
         if (request.Output.Length == 0)

@@ -1,62 +1,64 @@
 using Cluster.Formats;
-using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+using Traits = Cluster.Formats.ColumnSurvey.Traits;
 
 namespace Cluster.Query;
 
 /// <summary>A column of a table of CSV files.</summary>
-/// <param name="Name">Its name in the first file.</param>
-/// <param name="Type">A type that holds its values in all files.</param>
-/// <param name="Places">Its position in each file.</param>
-internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<CsvFile, int> Places)
+/// <param name="Name">Its name in the first file that has it.</param>
+/// <param name="Places">Its position in each file that has it. In the others it is NULL.</param>
+internal sealed record CsvColumn(string Name, Dictionary<CsvFile, int> Places)
 {
     /// <summary>In each list, a type holds the values of those before it.</summary>
     private static readonly string[][] Widening =
-        [["BIGINT", "DOUBLE"], ["DATE", ColumnReading.Timestamp, ColumnReading.TimestampWithZone]];
+    [
+        ["BIGINT", "DOUBLE"],
+        ["DATE", ColumnReading.Timestamp, ColumnReading.Nanoseconds, ColumnReading.TimestampWithZone],
+        ["TIME", "INTERVAL"],
+    ];
+
+    /// <summary>A type that holds its values in all files.</summary>
+    public string Type { get; init; } = ColumnReading.Text;
 
     /// <summary>Why the column cannot be read without an option; null if it can.</summary>
-    public string? Refusal { get; } = Type == ColumnReading.Text
-        ? null
-        : Places.Select(place => place.Key.Refusal(place.Value, Name)).FirstOrDefault(reason => reason is not null);
+    public string? Refusal { get; init; }
+
+    /// <summary>Why no query may compute with the column; null if any may.</summary>
+    public string? Doubt { get; init; }
 
     /// <summary>How the column is read for its target; null to read it as <see cref="Type"/>.</summary>
     public TypedColumn? Typed { get; private init; }
 
-    /// <summary>Finds the columns of the first file in all files, by name.</summary>
+    /// <summary>Finds the columns of all files, by name.</summary>
+    /// <param name="database">The query's connection.</param>
     /// <param name="files">The files.</param>
     /// <param name="namesOf">The names of a file's columns.</param>
-    /// <param name="types">The columns that are read for their targets.</param>
-    /// <param name="warnings">Gets the warnings, each with its column.</param>
-    /// <exception cref="QueryException">A file lacks a column.</exception>
-    public static List<CsvColumn> Of(
-        List<CsvFile> files, Func<CsvFile, string[]> namesOf, Dictionary<string, TypedColumn> types, List<(string?, string)> warnings)
+    /// <param name="table">The options, and the columns that are read for their targets.</param>
+    /// <exception cref="QueryException">An option names a column that does not exist.</exception>
+    public static List<CsvColumn> Of(DuckDBConnection database, List<CsvFile> files, Func<CsvFile, string[]> namesOf, FoundFiles table)
     {
-        const string Remedy = "To read all columns of all files: FROM read_csv('folder/*.csv', union_by_name = true).";
-        var (names, first) = (namesOf(files[0]), files[0].Saved.Path);
-        var places = Array.ConvertAll(names, _ => new Dictionary<CsvFile, int>());
+        var found = new OrderedDictionary<string, CsvColumn>(StringComparer.OrdinalIgnoreCase);
+        var given = table.Options.Texts("names");
         foreach (var file in files)
         {
-            var own = namesOf(file).Index().ToDictionary(name => name.Item, name => name.Index, StringComparer.OrdinalIgnoreCase);
-            foreach (var (column, name) in names.Index())
+            var own = namesOf(file);
+            foreach (var (place, name) in given.Concat(own.Skip(given.Length)).Index())
             {
-                places[column][file] = own.Remove(name, out var place)
-                    ? place
-                    : throw new QueryException($"{file.Saved.Path} has no column '{name}', and {first} has. {Remedy}");
+                found.TryAdd(name, new CsvColumn(name, []));
+                if (place >= own.Length || !found[name].Places.TryAdd(file, place))
+                    throw new QueryException($"The option names does not fit the columns of {file.Saved.Path}. Name each at most once.");
             }
-
-            warnings.AddRange(own.Keys.Select(name =>
-                ((string?)name, $"Column '{name}' of {file.Saved.Path} is left out: {first} lacks it. {Remedy}")));
         }
 
-        var columns = names.Zip(places, (name, at) =>
+        var declared = new DeclaredTypes(database, table.Options, [.. found.Keys], files[0].Saved.Path);
+        var mayBeRenamed = table.Options.Flag("union_by_name") != true;
+        return [.. found.Values.Select(column => column.Inferred()).Select(column =>
         {
-            var typed = types.GetValueOrDefault(name);
-            var type = typed is { IsNumber: false } ? ColumnReading.Text : Widest(at.Select(place => place.Key.Type(place.Value)));
-            return new CsvColumn(name, type, at) { Typed = typed };
-        }).ToList();
-        warnings.AddRange(columns.Where(column => column is { Type: ColumnReading.Text, Typed: not { IsNumber: false } })
-            .Select(column => ((string?)column.Name, Text: column.Warning()))
-            .Where(warning => warning.Text.Length > 0));
-        return columns;
+            column = column with { Doubt = column.Doubt ?? (mayBeRenamed ? column.Renaming(files, found.Values) : null) };
+            return declared.Of(column) is { } typed
+                ? (column with { Doubt = null, Refusal = typed.IsNumber ? column.OwnDoubt() : null }).As(typed)
+                : column.As(table.Types.GetValueOrDefault(column.Name));
+        })];
     }
 
     private static string Widest(IEnumerable<string?> all) => all.OfType<string>().Distinct().ToList() switch
@@ -66,24 +68,47 @@ internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<C
         var types => Array.Find(Widening, order => types.TrueForAll(order.Contains))?.Last(types.Contains) ?? ColumnReading.Text,
     };
 
-    /// <summary>Explains why a column with numbers or dates is read as text; empty for an ordinary text column.</summary>
-    private string Warning()
-    {
-        const string Remedy = "Correct the file, or convert the column in the query.";
-        foreach (var (file, place) in Places)
-        {
-            if (file.Form(place).Doubt is { IsRefusal: false } doubt)
-            {
-                return $"{doubt.Describe(file.Saved.Path, Name)} " + (doubt.Kind != DoubtKind.CommaInValue ? Remedy
-                    : $"For numbers: FROM read_csv({SqlText.Quoted(file.Saved.Path)}, decimal_separator = ',').");
-            }
-        }
+    private CsvColumn As(TypedColumn? typed) => typed is { IsNumber: false }
+        ? this with { Typed = typed, Type = ColumnReading.Text, Refusal = null }
+        : this with { Typed = typed };
 
+    private string? OwnDoubt() => Places.Select(place => place.Key.Doubt(place.Value, Name)).FirstOrDefault(doubt => doubt is not null);
+
+    private CsvColumn Inferred()
+    {
+        var all = new ColumnSurvey();
+        foreach (var (file, place) in Places)
+            all.Merge(file.Survey(place));
+
+        var type = Widest(Places.Select(place => place.Key.Type(place.Value)));
+        if (type == ColumnReading.Text)
+            return this with { Doubt = OwnDoubt() ?? (all.HasCodes ? null : Mixture()) };
+
+        var losesDigits = type == "DOUBLE" && (all.Seen & (Traits.ManyDigits | Traits.Floating)) == Traits.ManyDigits;
+        return this with
+        {
+            Type = losesDigits ? ColumnReading.Exact(all.WholeDigits + all.FractionDigits, all.FractionDigits) : type,
+            Refusal = OwnDoubt(),
+        };
+    }
+
+    /// <summary>The doubt of a column that has numbers or dates in one file, and text in another.</summary>
+    private string? Mixture()
+    {
         var typed = Places
             .FirstOrDefault(place => place.Key.Form(place.Value).Kind is ValueKind.Integer or ValueKind.Number or ValueKind.Date).Key;
-        var other = Places.FirstOrDefault(place => place.Key.Form(place.Value).Kind == ValueKind.Text).Key;
-        return typed is null || other is null
-            ? ""
-            : $"Column '{Name}' has numbers or dates in {typed.Saved.Path} and text in {other.Saved.Path}, and is read as text. {Remedy}";
+        var (other, at) = Places.FirstOrDefault(place => place.Key.Form(place.Value).Kind == ValueKind.Text);
+        return typed is null || other?.Survey(at).NoNumber is not { } text ? null
+            : $"Column '{Name}' has numbers or dates in {typed.Saved.Path}, and '{text.Value}' in line {text.Line} of {other.Saved.Path}. "
+                + ColumnDoubt.Remedy(Name);
     }
+
+    /// <summary>The doubt of a column that a file lacks, while it has another one in its place.</summary>
+    private string? Renaming(List<CsvFile> files, IEnumerable<CsvColumn> columns) => (
+        from file in files
+        where !Places.ContainsKey(file)
+        from other in columns
+        where other.Places.ContainsKey(file) && !other.Places.Keys.Any(Places.ContainsKey)
+        select $"{file.Saved.Path} has no column '{Name}', but has '{other.Name}', which may be the same. Rename one. "
+            + "If they differ, use read_csv(path, union_by_name = true).").FirstOrDefault();
 }

@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
+using Padding = Cluster.Query.SavedCsv.Padding;
 
 namespace Cluster.Query;
 
@@ -14,36 +14,24 @@ internal static partial class CsvTable
     /// <summary>Matches DuckDB's sample size. Later files are inspected only if they have a new header.</summary>
     private const int SampleFiles = 10;
 
-    /// <summary>How the files are read; null if none has a row, or the rules find no table in one.</summary>
+    /// <summary>How the files are read; null if none has a row.</summary>
     /// <param name="database">The query's connection.</param>
-    /// <param name="paths">The files.</param>
-    /// <param name="types">The columns that are read for their targets.</param>
+    /// <param name="table">The files, in UTF-8.</param>
     /// <param name="isWhole">Whether all rows are inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
     /// <param name="maxBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="TableException">The files do not form a table.</exception>
-    public static TableReading? Read(
-        DuckDBConnection database, IReadOnlyList<string> paths, Dictionary<string, TypedColumn> types, bool isWhole, string folder,
-        long maxBytes)
+    public static TableReading? Read(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long maxBytes)
     {
-        var (files, warnings) = (new List<CsvFile>(), new List<(string?, string)>());
-        foreach (var path in paths)
+        var files = new List<CsvFile>();
+        foreach (var path in table.Files)
         {
-            if (!isWhole && files.Count >= SampleFiles && WithSameHeader(files, path) is { } same
-                && SavedCsv.LastRow(path, same.Saved.Dialect.Separator) is { IsEmptyRow: false } last)
-            {
+            // Only all rows above it tell whether a row has their totals.
+            var needsAll = isWhole || FileTail.HasLabel(path);
+            if (!needsAll && files.Count >= SampleFiles && WithSameHeader(files, path) is { } same)
                 same.Paths.Add(path);
-                warnings.AddRange(last.IsTotals ? [(null, SavedCsv.TotalsWarning(path, null))] : []);
-            }
-            else if (!TryInspect(path, isWhole, out var saved))
-            {
-                return null;
-            }
-            else if (saved is not null)
-            {
-                files.Add(new CsvFile(saved, SniffedCsv.Of(database, saved, isWhole)));
-                warnings.AddRange(saved.Warnings.Select(warning => ((string?)null, warning)));
-            }
+            else if (CsvFile.Inspect(database, path, table.Options, needsAll) is { } file)
+                files.Add(file);
         }
 
         if (files.Count == 0)
@@ -51,57 +39,43 @@ internal static partial class CsvTable
 
         CsvFile.Decide(files);
         var isSampled = files.Exists(file => file.IsSampled);
-        if (files.TrueForAll(file => file.Sniffed is not null) && InPlace(database, files, types, isWhole, isSampled) is { } inPlace)
-            return inPlace with { IsSampled = isSampled, Warnings = [.. warnings, .. inPlace.Warnings] };
+        var hasUncheckedTotals = isSampled && files.Exists(file => file.Saved.TotalsLabels.Count > 0);
+        if (!hasUncheckedTotals && files.TrueForAll(file => file.Sniffed is not null)
+            && InPlace(database, files, table, isSampled) is { } inPlace)
+        {
+            return inPlace;
+        }
 
         if (isSampled)
-            return Read(database, paths, types, isWhole: true, folder, maxBytes);
+            return Read(database, table, isWhole: true, folder, maxBytes);
 
-        var columns = CsvColumn.Of(files, file => file.OwnNames(), types, warnings);
-        return CsvCopy.Write(database, files, columns, types, folder, maxBytes) with
-        {
-            Warnings = warnings,
-            TextWarnings = [.. Padded(columns, "They are removed; quotes around the value would keep them.")],
-        };
+        var columns = CsvColumn.Of(database, files, file => file.OwnNames(), table);
+        return Described(CsvCopy.Write(database, files, columns, table, folder, maxBytes), columns);
     }
 
-    /// <summary>A warning for each text column that has spaces around a value.</summary>
-    private static IEnumerable<(string Column, string Text)> Padded(List<CsvColumn> columns, string outcome) =>
-        from column in columns
-        where column.Type == ColumnReading.Text
-        from place in column.Places.Where(one => one.Key.Saved.PaddedLines.ContainsKey(one.Value)).Take(1)
-        select (column.Name, $"Column '{column.Name}' has spaces around its value in line "
-            + $"{place.Key.Saved.PaddedLines[place.Value]} of {place.Key.Saved.Path}. {outcome}");
-
-    private static bool TryInspect(string path, bool isWhole, out SavedCsv? saved)
+    private static TableReading Described(TableReading reading, List<CsvColumn> columns) => reading with
     {
-        try
-        {
-            saved = SavedCsv.Inspect(path, isWhole);
-            return true;
-        }
-        catch (TableException e) when (e is { IsRagged: false, IsNotText: false } && !WorkbookText.IsWorkbook(path))
-        {
-            // For example, the first row is longer than the sample. DuckDB then reads the file or reports the error.
-            saved = null;
-            return false;
-        }
-    }
+        OwnColumns = columns.ConvertAll(column => column.Name),
+        Doubts = [.. columns.Where(column => column.Doubt is not null).Select(column => new ColumnDoubt(column.Name, 0, column.Doubt!))],
+    };
 
     private static CsvFile? WithSameHeader(List<CsvFile> files, string path) =>
         SavedCsv.Head(path, files.Max(file => file.Saved.Preamble.Length)) is { } head
-            ? files.Find(file => head.AsSpan().StartsWith(file.Saved.Preamble))
+            ? files.Find(file => file.Sniffed is { IsOtherDialect: false } && head.AsSpan().StartsWith(file.Saved.Preamble))
             : null;
 
     /// <summary>DuckDB refuses some rows that the rules allow, such as those of a file whose line ends or date formats change.</summary>
-    private static bool Parses(DuckDBConnection database, TableReading reading, IEnumerable<CsvColumn> columns)
+    private static bool FindsRows(DuckDBConnection database, TableReading reading, List<CsvFile> files, List<CsvColumn> columns)
     {
         var counts = columns.Where(column => column is { Refusal: null, Typed: null })
             .Select(column => $", count({SqlText.Identifier(column.Name)})");
         try
         {
-            Database.Run(database, $"SELECT count(*){string.Concat(counts)} FROM ({reading.Query(false)})");
-            return true;
+            var query = $"SELECT count(*){string.Concat(counts)} FROM ({reading.Query(false)})";
+            var rows = Database.Rows(database, query, row => row.GetInt64(0));
+
+            // In a table of one column, an empty line is a missing value.
+            return rows[0] == files.Sum(file => file.Saved.Rows) || files.Exists(file => file.Saved.Surveys.Length == 1);
         }
         catch (DuckDBException e) when (ColumnReading.IsRowFault(e))
         {
@@ -110,13 +84,11 @@ internal static partial class CsvTable
     }
 
     /// <summary>Returns null if a value must be converted.</summary>
-    private static TableReading? InPlace(
-        DuckDBConnection database, List<CsvFile> files, Dictionary<string, TypedColumn> types, bool isWhole, bool isSampled)
+    private static TableReading? InPlace(DuckDBConnection database, List<CsvFile> files, FoundFiles table, bool isSampled)
     {
-        var warnings = new List<(string?, string)>();
-        var columns = CsvColumn.Of(files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], types, warnings);
-        var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)], types);
-        var groups = new List<FileGroup>();
+        var columns = CsvColumn.Of(database, files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], table);
+        var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)], table);
+        var (groups, first, missing) = (new List<FileGroup>(), files[0].Saved.Path, table.Options.Texts("nullstr"));
         foreach (var file in files)
         {
             var sniffed = file.Sniffed!;
@@ -124,30 +96,76 @@ internal static partial class CsvTable
             var values = new List<(string, string)>();
             foreach (var column in columns)
             {
-                var index = column.Places[file];
-                if (Reading(file, column, files[0].Saved.Path, isSampled) is not { } reading)
-                    return null;
+                var (type, value) = (column.Type, $"NULL::{column.Type}");
+                if (column.Places.TryGetValue(file, out var index))
+                {
+                    if (Reading(file, column, first, isSampled) is not { } own || Cleaned(own, file, column, missing, first) is not { } how)
+                        return null;
 
-                if (column.Type != ColumnReading.Text && file.Saved.Markers.TryGetValue(index, out var markers))
-                    reading = reading.Without(markers, files[0].Saved.Path);
+                    read[index] = read[index] with { Type = how.ReadAs };
+                    (type, value) = (how.Type, how.Value(SqlText.Identifier(read[index].Name)));
+                }
 
-                read[index] = read[index] with { Type = reading.ReadAs };
-                var value = reading.Value(SqlText.Identifier(read[index].Name));
-                values.Add((column.Name, column.Typed?.Of($"({value})::VARCHAR")
-                    ?? (reading.Type == column.Type ? value : $"({value})::{column.Type}")));
+                var widened = type == column.Type ? value : $"({value})::{column.Type}";
+                values.Add((column.Name, column.Typed?.Of($"({value})::VARCHAR") ?? widened));
             }
 
             var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, {hive}";
-            groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines });
+            groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions))
+            {
+                Csv = sniffed.Lines,
+                Where = RowsOfData(file, read, first),
+            });
         }
 
-        warnings.AddRange(Padded(columns, "They are kept; trim() removes them.").Select(one => ((string?)one.Column, one.Text)));
-        var table = new TableReading([.. groups.GroupBy(group => (group.Options, group.Select)).Select(same => same.First() with
+        var layouts = groups.GroupBy(group => (group.Options, group.Select, group.Where));
+        var reading = new TableReading([.. layouts.Select(same => same.First() with
         {
             Files = [.. same.SelectMany(group => group.Files)],
             Csv = same.First().Csv! with { HasQuotes = same.Any(group => group.Csv!.HasQuotes) },
-        })]);
-        return !isWhole || Parses(database, table, columns) ? table with { Warnings = warnings } : null;
+        })])
+        {
+            IsSampled = isSampled,
+            IsDivisible = files.TrueForAll(file => file.Sniffed!.HasPlainLines),
+        };
+        return isSampled || FindsRows(database, reading, files, columns) ? Described(reading, columns) : null;
+    }
+
+    /// <summary>
+    /// The condition that leaves out known totals. Beyond a sample, it fails for what may be an empty row or a repeated header. A column
+    /// that had no gaps suffices for that, so that DuckDB need not read the others.
+    /// </summary>
+    private static string? RowsOfData(CsvFile file, ResultColumn[] read, string table)
+    {
+        var (saved, names) = (file.Saved, Array.ConvertAll(read, column => SqlText.Identifier(column.Name)));
+        if (saved.TotalsLabels.Count > 0)
+            return $"NOT list_contains({Database.List(saved.TotalsLabels)}, coalesce(trim({names[0]}::VARCHAR), ''))";
+
+        if (!file.IsSampled || saved.Surveys.Length == 1)
+            return null;
+
+        var full = Array.FindIndex(saved.Surveys, survey => survey.Missing == 0);
+        var isEmpty = string.Join(" AND ", (full < 0 ? names : [names[full]]).Select(name => $"{name} IS NULL"));
+        var key = Math.Max(full, 0);
+        var isHeader = saved.Dialect.HasHeader && read[key].Type == ColumnReading.Text
+            ? $" OR {names[key]} = {SqlText.Quoted(saved.Dialect.Names[key])}"
+            : "";
+        return $"CASE WHEN {isEmpty}{isHeader} THEN {ColumnReading.Error(table)} ELSE true END";
+    }
+
+    /// <summary>Adds the removal of markers and spaces to a reading. Returns null if only a copy can tell the spaces apart.</summary>
+    private static ColumnReading? Cleaned(ColumnReading reading, CsvFile file, CsvColumn column, string[] missing, string table)
+    {
+        var (index, isText) = (column.Places[file], column.Type == ColumnReading.Text);
+        var markers = missing.Union(isText ? [] : file.Saved.Markers.GetValueOrDefault(index) ?? []).ToList();
+        reading = markers.Count > 0 ? reading.Without(markers, table) : reading;
+        return file.Saved.Spaces.ElementAtOrDefault(index) switch
+        {
+            Padding.Ignored | Padding.InQuotes when file.Saved.Rows < TableReadings.SampleRows => null,
+            var spaces when spaces.HasFlag(Padding.Ignored) => reading.Trimmed(table),
+            Padding.None when isText && file.IsSampled => reading.WithoutSpaces(table),
+            _ => reading,
+        };
     }
 
     /// <summary>How DuckDB reads a column of a file in place; null if it cannot.</summary>
@@ -168,6 +186,12 @@ internal static partial class CsvTable
                 : new ColumnReading(column.Type, ColumnReading.Text, _ => $"NULL::{column.Type}");
         }
 
+        if (form.Kind is ValueKind.Integer or ValueKind.Number)
+            return NumberReading(file, column, table, isSampled);
+
+        if (form.Clock != ClockKind.None)
+            return column.Typed is null ? ColumnReading.Clock(column.Type, table) : null;
+
         var format = guessed == "DATE" ? file.Sniffed.DateFormat : guessed == ColumnReading.Timestamp ? file.Sniffed.TimestampFormat : null;
         if (form is { Kind: ValueKind.Date, IsPlain: false } && type == guessed && format?.Contains("%Y", StringComparison.Ordinal) == true)
         {
@@ -178,16 +202,30 @@ internal static partial class CsvTable
                 : ColumnReading.Formatted(type, table, DayAndMonth().Replace(format, form.DayFirst == false ? "%m$1%d" : "%d$1%m"));
         }
 
-        // With semicolon separators, 1.000 may be a thousand. Postal codes sorted by state may have leading zeros only in later rows.
-        var survey = file.Saved.Surveys[index];
-        var asText = survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';' || survey.HasFixedWidth;
         if (!form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text))
             return null;
 
-        return column.Typed is not null ? ColumnReading.NumberText(table)
+        return column.Typed is not null && DeclaredTypes.IsNumber(type) ? ColumnReading.NumberText(table)
             : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
-            : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, asText)
+            : file.IsSampled ? ColumnReading.Checked(type, table, asText: true)
             : ColumnReading.Plain(type);
+    }
+
+    private static ColumnReading? NumberReading(CsvFile file, CsvColumn column, string table, bool isSampled)
+    {
+        var (form, survey) = (file.Form(column.Places[file]), file.Survey(column.Places[file]));
+        var isExact = column.Typed is not null || column.Type is not ("BIGINT" or "DOUBLE");
+        if (!isExact && form is { DecimalComma: true, Unit: '\0' })
+            return ColumnReading.Number(column.Type, decimalComma: true, table);
+
+        // Long numbers in the sample show that a program has printed doubles, which DuckDB reads faster.
+        var hasDoubles = column.Type == "DOUBLE"
+            && (survey.Seen.HasFlag(ColumnSurvey.Traits.Floating) || survey.WholeDigits + survey.FractionDigits > FileColumn.DoubleDigits);
+        return !form.IsPlain ? null
+            : column.Typed is not null ? ColumnReading.NumberText(table)
+            : isExact && isSampled ? ColumnReading.Unsettled(column.Type, table)
+            : file.IsSampled && !hasDoubles ? ColumnReading.Number(column.Type, decimalComma: false, table)
+            : ColumnReading.Plain(column.Type);
     }
 
     [GeneratedRegex("^%[dm](.)%[dm]")]

@@ -1,33 +1,50 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Cluster.Formats;
 
 namespace Cluster.Query;
 
 /// <summary>
-/// A CSV file or a workbook as a person saved it: perhaps below a title, with empty rows, or with values in a local form.
+/// A CSV file or a workbook as a person saved it: perhaps below a title, with empty rows or totals, or with values in a local form.
 /// </summary>
 internal sealed class SavedCsv
 {
-    private const int TailBytes = 16 << 10;
-
-    private readonly CsvStart _start;
-    private readonly List<string> _warnings = [];
+    private readonly Func<Stream> _openRows;
+    private readonly long _firstLine;
+    private readonly byte[][] _missing;
     private int _headerFields;
 
-    private SavedCsv(string path, CsvDialect dialect, CsvStart start) => (Path, Dialect, _start) = (path, dialect, start);
+    private SavedCsv(string path, CsvDialect dialect, ReadOptions options, Func<Stream> openRows, long firstLine)
+    {
+        (Path, Dialect, _openRows, _firstLine) = (path, dialect, openRows, firstLine);
+        _missing = Array.ConvertAll(options.Texts("nullstr"), Encoding.UTF8.GetBytes);
+        Surveys = [.. dialect.Names.Select(_ => new ColumnSurvey())];
+        Spaces = new Padding[Surveys.Length];
+    }
+
+    /// <summary>Where the values of a column have spaces around them.</summary>
+    [Flags]
+    public enum Padding
+    {
+        None = 0,
+        Ignored = 1,
+        InQuotes = 2,
+    }
 
     public string Path { get; }
 
-    public CsvDialect Dialect { get; }
+    public CsvDialect Dialect { get; private set; }
 
     /// <summary>A summary of each column's values in the inspected rows.</summary>
-    public ColumnSurvey[] Surveys { get; private set; } = [];
+    public ColumnSurvey[] Surveys { get; }
+
+    public Padding[] Spaces { get; }
 
     /// <summary>The markers of missing values in each column. <see cref="Surveys"/> has seen them as empty fields.</summary>
     public Dictionary<int, SortedSet<string>> Markers { get; } = [];
 
-    /// <summary>The first line of each column that has spaces around a value.</summary>
-    public Dictionary<int, long> PaddedLines { get; } = [];
+    /// <summary>The first fields of the rows of totals.</summary>
+    public SortedSet<string> TotalsLabels { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The bytes before the first row of data.</summary>
     public byte[] Preamble { get; private init; } = [];
@@ -35,17 +52,16 @@ internal sealed class SavedCsv
     /// <summary>The number of lines before the header, or before the first row if there is none.</summary>
     public int TitleLines { get; private set; }
 
-    /// <summary>The number of rows that were inspected.</summary>
+    /// <summary>The number of rows of data that were inspected.</summary>
     public long Rows { get; private set; }
 
     /// <summary>Whether all rows were inspected.</summary>
     public bool IsWhole { get; private set; }
 
-    /// <summary>The line of the last row that a sample has.</summary>
-    public long LastSampleLine { get; private set; }
-
     /// <summary>Whether DuckDB would refuse or misread the rows, whatever their values are.</summary>
     public bool IsUntidy { get; private set; }
+
+    public bool IsWorkbook { get; private init; }
 
     public bool HasQuotes { get; private init; }
 
@@ -55,74 +71,82 @@ internal sealed class SavedCsv
     /// <summary>The error for the first row that does not fit. DuckDB may know a dialect in which it does.</summary>
     public TableException? Fault { get; private set; }
 
-    public IReadOnlyList<string> Warnings => _warnings;
-
     /// <summary>Inspects the first rows of a file, or all. Returns null for a file that has only blank lines.</summary>
     /// <exception cref="TableException">The file is not text, or not a table.</exception>
-    public static SavedCsv? Inspect(string path, bool isWhole)
+    public static SavedCsv? Inspect(string path, ReadOptions options, bool isWhole)
     {
-        using var text = TextFiles.Open(path);
+        using var text = TextFiles.Open(path, options.Text("sheet"));
         var isWorkbook = text is WorkbookText;
-        var sample = Head(text, CsvDetection.SampleBytes);
-        if (!sample.AsSpan().ContainsAnyExcept(" \t\r\n"u8))
+        var head = Head(text, CsvDetection.SampleBytes);
+        if (!head.AsSpan().ContainsAnyExcept(" \t\r\n"u8))
             return null;
 
+        // Empty lines take the place of the skipped ones, so that offsets and line numbers stay those of the file.
+        var (sample, skip) = (head.ToArray(), options.Count("skip") ?? 0);
+        for (int at = 0, lines = 0; at < sample.Length && lines < skip; at++)
+            (sample[at], lines) = sample[at] == '\n' ? (sample[at], lines + 1) : ((byte)' ', lines);
+
         // The decimal sign is decided for each column later.
-        var settings = new CsvSettings(isWorkbook ? (byte)',' : null, DecimalComma: false);
+        var settings = options.Settings with { DecimalComma = false };
+        settings = isWorkbook ? settings with { Separator = (byte)',', Quoting = true } : settings;
         var (dialect, start) = CsvDetection.Detect(sample, settings, path);
-        var file = new SavedCsv(path, dialect, start)
+        var file = new SavedCsv(path, dialect, options, OpenRows, start.Line)
         {
-            Preamble = sample[..(int)start.Offset],
-            HasQuotes = sample.Contains((byte)'"'),
+            Preamble = head[..(int)start.Offset],
+            HasQuotes = settings.Quoting != false && sample.Contains((byte)'"'),
             HasOtherQuotes = sample.AsSpan().IndexOf("\\\""u8) >= 0 || sample.AsSpan().IndexOf("\n'"u8) >= 0
                 || sample.AsSpan().IndexOf([dialect.Separator, (byte)'\'']) >= 0,
+            IsWorkbook = isWorkbook,
             IsUntidy = isWorkbook,
         };
-        file._warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
-        file._warnings.AddRange(dialect.Warning is { } warning ? [warning] : []);
-        file.InspectPreamble();
-        file.InspectRows(sample, isWhole || isWorkbook);
+        file.InspectPreamble(sample[..(int)start.Offset]);
+        file.InspectRows(sample[(int)start.Offset..], isWhole || isWorkbook);
+        return file;
+
+        Stream OpenRows()
+        {
+            var rows = TextFiles.Open(path, options.Text("sheet"));
+            rows.ReadExactly(new byte[start.Offset]);
+            return rows;
+        }
+    }
+
+    /// <summary>Inspects the rows of a file in a dialect that only DuckDB knows.</summary>
+    public static SavedCsv Inspect(string path, ReadOptions options, bool isWhole, SniffedCsv sniffed, Func<Stream> openRows)
+    {
+        var names = sniffed.Columns.Select(column => column.Name).ToArray();
+        var dialect = new CsvDialect((byte)sniffed.Separator, sniffed.Lines.HasHeader, names) { Syntax = RowSyntax.TrustedQuotes };
+        var file = new SavedCsv(path, dialect, options, openRows, sniffed.Lines.Skip + (dialect.HasHeader ? 2 : 1));
+        file.InspectRows([], isWhole);
         return file;
     }
 
     /// <summary>The first bytes of a file's text in UTF-8; null for a file that DuckDB cannot read in place.</summary>
     public static byte[]? Head(string path, int bytes)
     {
-        using var text = TextFiles.Open(path);
-        return text is WorkbookText ? null : Head(text, bytes);
+        using var text = WorkbookText.IsWorkbook(path) ? null : TextFiles.Open(path);
+        return text is null ? null : Head(text, bytes);
     }
 
-    /// <summary>Looks at the end of an uncompressed file, where spreadsheets put totals and rows of nothing but separators.</summary>
-    public static (bool IsTotals, bool IsEmptyRow) LastRow(string path, byte separator)
+    /// <summary>Whether the option <c>nullstr</c> names a field.</summary>
+    public bool IsDeclaredMissing(ReadOnlySpan<byte> field)
     {
-        if (TextFormat.CompressionOf(path) != TextContainer.None)
-            return default;
-
-        using var file = TextFiles.Share(path);
-        file.Position = Math.Max(0, file.Length - TailBytes);
-        var tail = Head(file, TailBytes).AsSpan().TrimEnd("\r\n"u8);
-        var row = tail[(tail.LastIndexOfAny("\r\n"u8) + 1)..];
-        return (TotalsRow.Is(row), row.Contains(separator) && !row.ContainsAnyExcept(separator));
-    }
-
-    public static string TotalsWarning(string path, long? line) =>
-        $"{TotalsRow.Warning(path, line)} Remove it, or leave it out with WHERE.";
-
-    /// <summary>Takes the fields from another reader, for a file in a dialect that only DuckDB knows.</summary>
-    public void Resurvey(ColumnSurvey[] surveys, bool isWhole) => (Surveys, IsWhole, Fault, IsUntidy) = (surveys, isWhole, null, false);
-
-    /// <summary>Passes the fields and the line of each row to an action.</summary>
-    /// <exception cref="TableException">A row does not fit the table.</exception>
-    public void ReadRows(Action<Func<int, ReadOnlySpan<byte>>, long> action)
-    {
-        using var text = OpenRows();
-        var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
-        Func<int, ReadOnlySpan<byte>> field = column => row[column];
-        while (row.Read())
+        foreach (var marker in _missing)
         {
-            row.ThrowIfRagged(Surveys.Length);
-            action(field, row.Line);
+            if (field.SequenceEqual(marker))
+                return true;
         }
+
+        return false;
+    }
+
+    /// <summary>Passes each row of data to an action. All rows must have been inspected.</summary>
+    /// <exception cref="TableException">A row does not fit the table.</exception>
+    public void ReadRows(Action<CsvTokenizer> action)
+    {
+        using var text = _openRows();
+        for (var row = Dialect.Rows(text, _firstLine, Path); row.Read(); action(row))
+            ThrowIfRagged(row, Surveys.Length);
     }
 
     private static byte[] Head(Stream text, int bytes)
@@ -131,17 +155,17 @@ internal sealed class SavedCsv
         return head[..text.ReadAtLeast(head, bytes, throwOnEndOfStream: false)];
     }
 
-    private Stream OpenRows()
+    /// <summary>A short row makes only its missing columns doubtful, unless it may be a note.</summary>
+    private static void ThrowIfRagged(CsvTokenizer row, int width)
     {
-        var text = TextFiles.Open(Path);
-        text.ReadExactly(new byte[_start.Offset]);
-        return text;
+        if (row.Count >= width || (row.Count == 1 && !NumberText.IsNumber(row[0])))
+            row.ThrowIfRagged(width);
     }
 
-    private void InspectPreamble()
+    private void InspectPreamble(byte[] preamble)
     {
         var width = Dialect.Names.Length;
-        var header = new CsvTokenizer(new MemoryStream(Preamble), Dialect.Separator) { IsLenient = true };
+        var header = new CsvTokenizer(new MemoryStream(preamble), Dialect.Separator, syntax: Dialect.Syntax) { IsLenient = true };
         var start = 0L;
         while (header.Read())
         {
@@ -150,40 +174,43 @@ internal sealed class SavedCsv
         }
 
         IsUntidy |= Dialect.HasHeader
-            ? width > 1 && Preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
-            : Preamble.Length > 0;
+            ? width > 1 && preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
+            : preamble.Length > 0;
     }
 
     private void InspectRows(byte[] sample, bool isWhole)
     {
-        using var text = OpenRows();
-        var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
-        Surveys = [.. Dialect.Names.Select(_ => new ColumnSurvey())];
-        var (end, hasGaps) = (0L, false);
-        long? totals = null;
+        var (end, hasGaps, labeled) = (0L, false, new List<long>());
         bool? endsWithReturn = Preamble.Length > 0 ? Preamble.AsSpan().EndsWith("\r\n"u8) : null;
+        using var finder = new TotalsFinder(_openRows, Dialect, _firstLine, Path);
+        using var text = _openRows();
+        var row = Dialect.Rows(text, _firstLine, Path);
         while ((isWhole || Rows < TableReadings.SampleRows) && Next(row))
         {
-            // The tokenizer skips empty rows.
+            // The tokenizer skips empty rows and repeated headers.
             hasGaps |= row.Start > end;
             end = row.End;
-            if (_start.Offset + end < sample.Length)
+            if (end < sample.Length)
             {
-                var hasReturn = sample.AsSpan(0, (int)(_start.Offset + end)).EndsWith("\r\n"u8);
+                var hasReturn = sample.AsSpan(0, (int)end).EndsWith("\r\n"u8);
                 IsUntidy |= hasReturn != (endsWithReturn ??= hasReturn);
             }
 
-            LastSampleLine = ++Rows <= TableReadings.SampleRows ? row.Line : LastSampleLine;
-            totals = See(row) ? row.Line : null;
+            if (TotalsRow.HasLabel(row) && finder.IsTotals(row.Line))
+            {
+                labeled.Add(row.Line);
+                TotalsLabels.Add(row.Text(0));
+            }
+            else
+            {
+                See(row);
+            }
         }
 
         // In a table of one column, an empty line is a missing value.
         var hasEmptyLines = hasGaps || (IsWhole && row.End > end);
         IsUntidy |= hasEmptyLines && Surveys.Length > 1;
-        var last = IsWhole ? (IsTotals: totals is not null, IsEmptyRow: false) : LastRow(Path, Dialect.Separator);
-        IsUntidy |= last.IsEmptyRow;
-        if (last.IsTotals)
-            _warnings.Add(TotalsWarning(Path, IsWhole ? totals : null));
+        Dialect = Dialect with { TotalsLines = [.. labeled] };
     }
 
     private bool Next(CsvTokenizer row)
@@ -192,7 +219,7 @@ internal sealed class SavedCsv
         {
             IsWhole = !row.Read();
             if (!IsWhole)
-                row.ThrowIfRagged(Dialect.HasHeader ? Math.Max(_headerFields, Surveys.Length) : Surveys.Length);
+                ThrowIfRagged(row, Dialect.HasHeader ? Math.Max(_headerFields, Surveys.Length) : Surveys.Length);
 
             return !IsWhole;
         }
@@ -203,25 +230,29 @@ internal sealed class SavedCsv
         }
     }
 
-    /// <summary>Surveys the fields of a row. Returns whether it is labeled as a totals row.</summary>
-    private bool See(CsvTokenizer row)
+    private void See(CsvTokenizer row)
     {
-        bool? isTotals = null;
-        for (var column = 0; column < Surveys.Length; column++)
+        Rows++;
+        IsUntidy |= row.Count < Surveys.Length;
+        for (var column = row.Count; column < Surveys.Length; column++)
+            Surveys[column].SeeCutOff(row.Line);
+
+        for (var column = 0; column < Math.Min(row.Count, Surveys.Length); column++)
         {
             var field = row[column];
-            var isMarker = !field.IsEmpty && MissingValues.Contains(field) && !MissingValues.IsNotFinite(field);
+            var isQuoted = row.IsQuoted(column);
+            var isMarker = field.IsEmpty ? isQuoted
+                : (MissingValues.Contains(field) && !MissingValues.IsNotFinite(field)) || IsDeclaredMissing(field);
             if (isMarker)
                 (CollectionsMarshal.GetValueRefOrAddDefault(Markers, column, out _) ??= new(StringComparer.Ordinal)).Add(row.Text(column));
 
-            if (row.IsPadded(column))
-                PaddedLines.TryAdd(column, row.Line);
+            if (isQuoted ? field is [(byte)' ', ..] or [.., (byte)' '] : row.IsPadded(column))
+                Spaces[column] |= isQuoted ? Padding.InQuotes : Padding.Ignored;
 
-            Surveys[column].See(isMarker ? [] : field, row.Line);
-            if (isTotals is null && !field.IsEmpty)
-                isTotals = !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);
+            if (IsWorkbook && isQuoted && !isMarker)
+                Surveys[column].SeeTextCell(field, row.Line);
+            else
+                Surveys[column].See(isMarker ? [] : field, row.Line);
         }
-
-        return isTotals == true;
     }
 }

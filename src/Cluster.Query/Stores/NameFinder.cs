@@ -61,7 +61,7 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         return Text(source, "table_name") is { } name && !tables.Groups.ContainsKey(name) ? [name] : [];
     });
 
-    /// <summary>The paths of the calls that read files with options, which DuckDB lists by itself.</summary>
+    /// <summary>The paths of the calls whose files DuckDB lists by itself.</summary>
     public IEnumerable<string> UnlistedPaths() => uses.Sources
         .Where(call => Text(call["function"], "function_name") is { } function && FileReader().IsMatch(function) && IsLeftToDuckDb(call))
         .SelectMany(call => Paths(call) ?? []);
@@ -105,7 +105,7 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         return false;
     }
 
-    private static bool IsDescribed(JsonNode? node)
+    public static bool IsDescribed(JsonNode? node)
     {
         while (node is not null && Text(node as JsonObject, "show_type") != "DESCRIBE")
             node = node.Parent;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
@@ -15,8 +16,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
 {
     public const string Text = "VARCHAR";
     public const string Timestamp = "TIMESTAMP";
+    public const string Nanoseconds = "TIMESTAMP_NS";
     public const string TimestampWithZone = "TIMESTAMP WITH TIME ZONE";
 
+    private const int MaxDigits = 38;
     private const string Misfit = "does not fit the type of its first rows";
 
     /// <summary>Whether a query failed for a row or a value of a text file.</summary>
@@ -36,9 +39,28 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
         "BIGINT" or "UBIGINT" or "HUGEINT" => new(type, Text, value =>
             $"CASE WHEN TRY_CAST({value} AS {type})::VARCHAR IS DISTINCT FROM {value} THEN {Error(file)} ELSE {value}::{type} END"),
         "DATE" => new(type, Text, value => $"CASE WHEN strlen({value}) <> 10 THEN {Error(file)} {Cast(value, type, file)} END"),
-        Timestamp => new(type, Text, value => $"CASE WHEN {HasOffset(value)} THEN {Error(file)} {Cast(value, type, file)} END"),
+        Timestamp => new(type, Text, value =>
+            $"CASE WHEN {HasOffset(value)} OR {HasNanoseconds(value)} THEN {Error(file)} {Cast(value, type, file)} END"),
+        Nanoseconds => new(type, Text, value => $"CASE WHEN {HasOffset(value)} THEN {Error(file)} {Cast(value, type, file)} END"),
         _ => Plain(type),
     };
+
+    /// <summary>The type for numbers whose digits a double does not keep.</summary>
+    public static string Exact(int precision, int scale) =>
+        precision > MaxDigits ? Text : string.Create(CultureInfo.InvariantCulture, $"DECIMAL({MaxDigits},{scale})");
+
+    /// <summary>Reads integers or doubles that may not fit, by the shared rules.</summary>
+    public static ColumnReading Number(string type, bool decimalComma, string file) => new(type, Text, value =>
+        $"{(type == "BIGINT" ? NumberFunctions.Integer : NumberFunctions.Double)}"
+        + $"({value}, {decimalComma}, {SqlText.Quoted(MisfitIn(file))})");
+
+    /// <summary>Reads times of day or durations, but not AM and PM.</summary>
+    public static ColumnReading Clock(string type, string file) => new(type, Text, value =>
+        $"CASE WHEN suffix({value}, 'M') OR suffix({value}, 'm') THEN {Error(file)} {Cast(value, type, file)} END");
+
+    /// <summary>Reads dates in the user's format, or in ISO form.</summary>
+    public static ColumnReading Declared(string type, string format) => new(type, Text, value =>
+        $"coalesce(try_strptime({value}, {SqlText.Quoted(format)})::{type}, {value}::{type})");
 
     /// <summary>Reads numbers as text, with all their digits.</summary>
     public static ColumnReading NumberText(string file) => new(Text, Text, value =>
@@ -70,6 +92,24 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     public ColumnReading Without(IEnumerable<string> markers, string file) => new(Type, Text, value =>
         Value($"(CASE WHEN {value} IN ({string.Join(", ", markers.Select(SqlText.Quoted))}) THEN NULL {Cast(value, ReadAs, file)} END)"));
 
+    /// <summary>The same reading, without the spaces around each value.</summary>
+    public ColumnReading Trimmed(string file) => new(Type, Text, value =>
+    {
+        var text = $"(CASE WHEN {HasSpaces(value)} THEN nullif(trim({value}, ' '), '') ELSE {value} END)";
+        return Value(ReadAs == Text ? text : $"(CASE {Cast(text, ReadAs, file)} END)");
+    });
+
+    /// <summary>The same reading of text, which fails for spaces around a value: only the file tells whether they are in quotes.</summary>
+    public ColumnReading WithoutSpaces(string file) =>
+        this with { Value = value => Value($"(CASE WHEN {HasSpaces(value)} THEN {Error(file)} ELSE {value} END)") };
+
+    /// <summary>The expression that fails a query, so that it runs again with all rows inspected.</summary>
+    public static string Error(string file) => $"error({SqlText.Quoted(MisfitIn(file))})";
+
+    private static string HasSpaces(string value) => $"prefix({value}, ' ') OR suffix({value}, ' ')";
+
+    private static string HasNanoseconds(string value) => $@"(strlen({value}) > 26 AND regexp_matches({value}, '\.\d{{6}}0*[1-9]'))";
+
     private static string HasOffset(string value) => $"contains({value}, '+') OR {value} LIKE '%:%-%'";
 
     private static string Cast(string value, string type, string file) =>
@@ -77,8 +117,6 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
 
     private static string MisfitIn(string file) =>
         $"A later value of a column in {file} {Misfit}. Give the column's type to read_csv (types) or read_json (columns).";
-
-    private static string Error(string file) => $"error({SqlText.Quoted(MisfitIn(file))})";
 
     [GeneratedRegex($"CSV Error on Line|CSV Parser state machine|JSON transform error|{Misfit}")]
     private static partial Regex RowFault();

@@ -18,6 +18,7 @@ internal static partial class FolderTables
     /// <exception cref="QueryException">A folder has no data files, or files of several formats.</exception>
     public static FoundFiles? Named(DuckDBConnection database, string name)
     {
+        name = Local(name);
         if (StoreFiles.IsFolder(name) || Directory.Exists(name))
         {
             var (function, files) = Find(database, name);
@@ -31,14 +32,17 @@ internal static partial class FolderTables
 
     /// <summary>The files that are given to a function; null if a path has none.</summary>
     /// <exception cref="QueryException">A glob matches only non-data files.</exception>
-    public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths, string? encoding = null)
+    public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths, ReadOptions? options = null)
     {
-        var (files, areAsNamed) = (new List<string>(), encoding is null);
-        foreach (var path in paths)
+        var (files, areAsNamed) = (new List<string>(), options is null || options == ReadOptions.None);
+        foreach (var path in paths.Select(Local))
         {
             var stored = StoreFiles.List(path);
             var needsListing = IsGlob(path) || path.StartsWith('~');
             var found = stored ?? (needsListing ? Match(database, path) : Existing(path));
+            if (function != "read_parquet" && stored is null && Directory.Exists(path))
+                (found, areAsNamed) = (Find(database, path, function).Files, false);
+
             if (stored is null && InAnyCase(database, path) is { } all && all.Count > found.Count)
                 (found, areAsNamed) = (all, false);
 
@@ -51,13 +55,13 @@ internal static partial class FolderTables
             areAsNamed &= data.Length == found.Count && (stored is null ? !path.Contains('[', StringComparison.Ordinal) : isOnlyFile);
         }
 
-        return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed, encoding);
+        return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed) { Options = options ?? ReadOptions.None };
 
         static IReadOnlyList<string> Existing(string path) => File.Exists(path) ? [path] : [];
     }
 
     /// <summary>
-    /// Returns a function's canonical reader name if a call without options follows the rules for tables in FROM; otherwise null.
+    /// Returns a function's canonical reader name if its calls can follow the rules for tables in FROM; otherwise null.
     /// </summary>
     public static string? PlainReader(string function) => function.ToUpperInvariant() switch
     {
@@ -88,14 +92,15 @@ internal static partial class FolderTables
         return files;
     }
 
-    /// <summary>The data files in a folder and below, and the table function that reads them.</summary>
+    /// <summary>The data files in a folder and below, or those for one table function, and the table function that reads them.</summary>
     /// <exception cref="QueryException">It has none, or files of several formats.</exception>
-    public static (string Function, IReadOnlyList<string> Files) Find(DuckDBConnection database, string folder)
+    public static (string Function, IReadOnlyList<string> Files) Find(DuckDBConnection database, string folder, string? function = null)
     {
         var files = Data(folder, StoreFiles.List(folder) ?? Match(database, Path.Combine(folder, "**")));
-        return files.GroupBy(FunctionFor).Where(format => format.Key is not null).ToList() switch
+        var wanted = function == "read_ndjson" ? "read_json_auto" : function;
+        var formats = files.GroupBy(file => WorkbookText.IsWorkbook(file) ? "read_csv" : FunctionFor(file));
+        return formats.Where(format => format.Key is not null && format.Key == (wanted ?? format.Key)).ToList() switch
         {
-            [] when Array.FindAll(files, WorkbookText.IsWorkbook) is { Length: > 0 } workbooks => ("read_csv", workbooks),
             [] => throw new QueryException($"The folder {folder} has no files that end in .csv, .tsv, .jsonl, .ndjson, .json, "
                 + $".parquet or .xlsx, apart from {DataFiles.LeftOut}. For other names: FROM read_csv('{folder}/*.txt')."),
             [var only] => (only.Key!, [.. only]),
@@ -118,9 +123,11 @@ internal static partial class FolderTables
         foreach (var path in paths.Where(path => !StoreFiles.IsStorePath(path)))
         {
             if (InAnyCase(database, path)?.Except(List(database, path), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } skipped)
-                throw new QueryException($"{path} would skip {skipped}: with options, a glob is case-sensitive. Write {AnyCase(path)}.");
+                throw new QueryException($"{path} would skip {skipped}: in this call, a glob is case-sensitive. Write {AnyCase(path)}.");
         }
     }
+
+    private static string Local(string path) => path.StartsWith("file:/", StringComparison.Ordinal) ? FileGrants.Resolve(path) : path;
 
     /// <summary>Lists a pattern by the rule of <see cref="Glob.MeaningsOf"/>. DuckDB would try sets first.</summary>
     /// <exception cref="QueryException">DuckDB would take the name of a file for a glob, and read other files in its place.</exception>
@@ -169,11 +176,12 @@ internal static partial class FolderTables
 /// <param name="Function">The table function for their format; <c>read_csv</c> for workbooks, too.</param>
 /// <param name="Files">Their names.</param>
 /// <param name="AreAsNamed">Whether DuckDB finds the same files by the name in the query.</param>
-/// <param name="Encoding">The user's option, or null.</param>
-internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed, string? Encoding = null)
+internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed)
 {
     /// <summary>A key that uniquely identifies this table.</summary>
-    public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Encoding, Environment.CurrentDirectory, .. Files]);
+    public string Key => string.Join('\0', [Function, $"{AreAsNamed}", $"{Options}", Environment.CurrentDirectory, .. Files]);
+
+    public ReadOptions Options { get; init; } = ReadOptions.None;
 
     /// <summary>The columns of text files that are not read by their inferred types.</summary>
     public Dictionary<string, TypedColumn> Types { get; init; } = [];

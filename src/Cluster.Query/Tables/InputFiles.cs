@@ -178,10 +178,7 @@ internal sealed class InputFiles
             { Reader: "read_parquet" } => isLarge ? Count(files) : files,
 
             // When a filter leaves one of several CSV files, DuckDB reads it in the layout of the first.
-            { Reader: "read_csv" } => files with
-            {
-                Groups = isLarge && LineFormats.Find(_database, table, files, _parameters) is { } group ? [group] : [],
-            },
+            { Reader: "read_csv" } => files with { Groups = [] },
             _ => files,
         };
     }

@@ -15,30 +15,50 @@ internal static partial class JsonTable
     /// <summary>Matches the number of files that DuckDB samples for type inference.</summary>
     private const int SampleFiles = 32;
 
+    /// <summary>With this many digits before the point, a double may have lost the cents.</summary>
+    private const int LargeDigits = 12;
+
     private const string Everything = "sample_size = -1, maximum_sample_files = -1";
 
     /// <summary>How the files are read. With <paramref name="isWhole"/> all their records are inspected.</summary>
-    public static TableReading Read(
-        DuckDBConnection database, IReadOnlyList<string> files, string function, Dictionary<string, TypedColumn> typed, bool isWhole)
+    public static TableReading Read(DuckDBConnection database, FoundFiles table, bool isWhole)
     {
-        var columns = Columns(database, files, function, isWhole, out var mixed)
-            .ConvertAll(column => column with { Type = typed.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
-        var (partitions, hive) = TableReading.Partitions(database, files, typed);
-        var isDelimited = function == "read_ndjson" || (files is [var only] && HasLines(only));
-        var format = isDelimited ? "newline_delimited" : "auto";
+        var (files, typed, options) = (table.Files, table.Types, table.Options);
+        var given = options.Sql(options.ForJson.Concat(["dateformat", "timestampformat"]));
+        var call = $"FROM {table.Function}({Database.List(files)}, hive_partitioning = false{given}";
+        var columns = ResultColumns.Of(database, isWhole ? $"{call}, {Everything})" : $"{call})", [])
+            .Select(column => column with { Type = typed.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type }).ToList();
+        var (partitions, hive) = TableReading.Partitions(database, files, table);
+        var isDelimited = table.Function == "read_ndjson" || (files is [var only] && HasLines(only));
+        var format = options.Text("format") is { } named and not "auto" ? named : isDelimited ? "newline_delimited" : "auto";
+        var layout = $"format = {SqlText.Quoted(format)}, {hive}{options.Sql("ignore_errors", "maximum_object_size")}";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
         var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(SqlText.Identifier(column.First.Name))
-            .Where(leaf => IsConverted(leaf.Leaf)).Select(leaf => (column.First.Name, leaf.Leaf, leaf.Values))).ToList();
-        var asText = $"read_json({Database.List(files)}, {Options(leaf => IsConverted(leaf) ? ColumnReading.Text : leaf.Text)}, {hive})";
+            .Select((leaf, place) => (column.First.Name, Place: place, leaf.Leaf, leaf.Values)))
+            .Where(leaf => IsConverted(leaf.Leaf)).ToList();
+        var asText = $"read_json({Database.List(files)}, {Options(TextIfConverted)})";
         if (!AreKeys(database, columns, asText))
-            return new TableReading([new FileGroup(files, function, Everything)]) { IsDivisible = false };
+            return JsonKeys.Reading(database, new FileGroup(files, table.Function, $"{Everything}, {hive}{given}"));
 
         var surveys = Survey(database, asText, [.. leaves.Select(leaf => leaf.Values)], isWhole, out var records);
         var isSampled = !isWhole && (records >= TableReadings.SampleRows || files.Count > SampleFiles);
         var forms = ColumnForm.Decide(surveys, (byte)',', decimalComma: false, dayFirst: null);
-        var readings = leaves.Index().ToDictionary(leaf => leaf.Item.Leaf, leaf => Reading(
-            files[0], leaf.Item.Name, leaf.Item.Leaf.Text, surveys[leaf.Index], forms[leaf.Index],
-                isSampled || mixed.Contains(leaf.Item.Name)));
+        var objects = new FileGroup(files, "read_json_objects", layout);
+        var losesDigits = forms.Any(form => form.Digits is not null);
+        if (losesDigits && isSampled)
+            return Read(database, table, isWhole: true);
+
+        if (losesDigits)
+        {
+            var written = $"({JsonText.Reading(objects, Columns(TextIfConverted), partitions).Query(false)})";
+            surveys = Survey(database, written, [.. leaves.Select(leaf => leaf.Values)], isWhole: true, out _);
+            forms = ColumnForm.Decide(surveys, (byte)',', decimalComma: false, dayFirst: null);
+        }
+
+        var readings = leaves.Index().ToDictionary(leaf => leaf.Item.Leaf, leaf =>
+            options.DateFormats.FirstOrDefault(option => option.Type == leaf.Item.Leaf.Text) is { Format: not null } date
+                ? ColumnReading.Declared(date.Type, date.Format)
+                : Reading(files[0], leaf.Item.Name, leaf.Item.Leaf.Text, surveys[leaf.Index], forms[leaf.Index], isSampled));
         var select = TableReading.Select(
             columns.Zip(types, (column, type) =>
             {
@@ -46,18 +66,23 @@ internal static partial class JsonTable
                 return (column.Name, typed.GetValueOrDefault(column.Name)?.Of(value) ?? value);
             }),
             partitions);
-        if (typed.Count > 0)
-        {
-            var read = columns.Zip(types, (column, type) => column with { Type = type.With(leaf => Of(leaf).ReadAs) });
-            return JsonText.Reading(
-                new FileGroup(files, "read_json_objects", $"format = '{format}', {hive}", select), [.. read], mixed, partitions);
-        }
-
         var example = columns.Zip(types, (column, type) => $"{JsonSerializer.Serialize(column.Name)}: {type.Example(Example)}");
-        return new TableReading([new FileGroup(files, "read_json", $"{Options(leaf => Of(leaf).ReadAs)}, {hive}", select)])
+        var reading = typed.Count > 0 || losesDigits
+            ? JsonText.Reading(objects with { Select = select }, Columns(leaf => Of(leaf).ReadAs), partitions)
+            : new TableReading([new FileGroup(files, "read_json", Options(leaf => Of(leaf).ReadAs), select)])
+            {
+                IsSampled = isSampled,
+                ForAllColumns = !isSampled ? null : new Detecting(
+                    files, $"{{{string.Join(", ", example)}}}", hive + options.Sql(options.ForJson.Except(["format"])), select, columns),
+            };
+        return reading with
         {
-            IsSampled = isSampled,
-            ForAllColumns = isSampled ? new Detecting(files, $"{{{string.Join(", ", example)}}}", hive, select) : null,
+            OwnColumns = columns.ConvertAll(column => column.Name),
+            Doubts = [.. from leaf in leaves.Index()
+                         let doubt = forms[leaf.Index].Doubt
+                         where doubt is not null && leaf.Item.Leaf.Text == "JSON"
+                         let place = doubt.Describe(files.Count == 1 ? files[0] : $"{files[0]} and the files after it", leaf.Item.Name)
+                         select new ColumnDoubt(leaf.Item.Name, leaf.Item.Place, $"{place} {ColumnDoubt.Remedy(leaf.Item.Name)}")],
         };
 
         ColumnReading Of(SqlType leaf) => readings.GetValueOrDefault(leaf) ?? ColumnReading.Plain(leaf.Text);
@@ -69,23 +94,12 @@ internal static partial class JsonTable
             _ => "null",
         };
 
-        string Options(Func<SqlType, string> leaf) =>
-            $"columns = {TableReading.Struct(columns.Zip(types, (column, type) => column with { Type = type.With(leaf) }))}, "
-            + $"format = '{format}', records = 'true'";
-    }
+        List<ResultColumn> Columns(Func<SqlType, string> leaf) =>
+            [.. columns.Zip(types, (column, type) => column with { Type = type.With(leaf) })];
 
-    /// <summary>
-    /// The columns that DuckDB finds. One that has text only beyond the sample keeps its type, so that the error names the line.
-    /// </summary>
-    private static List<ResultColumn> Columns(
-        DuckDBConnection database, IReadOnlyList<string> files, string function, bool isWhole, out HashSet<string> mixed)
-    {
-        var call = $"FROM {function}({Database.List(files)}, hive_partitioning = false";
-        var sampled = ResultColumns.Of(database, $"{call})", []).ToList();
-        var all = isWhole ? [.. ResultColumns.Of(database, $"{call}, {Everything})", [])] : sampled;
-        var columns = all.ConvertAll(column => column.Type == "JSON" ? sampled.Find(first => first.Name == column.Name) ?? column : column);
-        mixed = [.. columns.Except(all).Select(column => column.Name)];
-        return columns;
+        string Options(Func<SqlType, string> leaf) => $"columns = {TableReading.Struct(Columns(leaf))}, records = 'true', {layout}";
+
+        static string TextIfConverted(SqlType leaf) => IsConverted(leaf) ? ColumnReading.Text : leaf.Text;
     }
 
     /// <summary>DuckDB generates names for non-object values, empty keys, and keys that differ only in case.</summary>
@@ -98,7 +112,7 @@ internal static partial class JsonTable
     }
 
     private static bool IsConverted(SqlType leaf) =>
-        leaf.Text is "BIGINT" or "UBIGINT" or "HUGEINT" or "DOUBLE" or "DATE" or ColumnReading.Timestamp;
+        leaf.Text is "BIGINT" or "UBIGINT" or "HUGEINT" or "DOUBLE" or "DATE" or ColumnReading.Timestamp or "JSON";
 
     private static ColumnSurvey[] Survey(DuckDBConnection database, string rows, List<string> leaves, bool isWhole, out long records)
     {
@@ -123,6 +137,12 @@ internal static partial class JsonTable
 
     private static ColumnReading Reading(string file, string column, string type, ColumnSurvey survey, ColumnForm form, bool isSampled)
     {
+        if (form.Digits is var (precision, scale) && ColumnReading.Exact(precision, scale) is var exact)
+            return new ColumnReading(exact, ColumnReading.Text, value => $"({TypedColumn.WithoutMarkers(value)})::{exact}");
+
+        if (type == "JSON")
+            return Mixed(file, form, isSampled);
+
         if (form.Kind == ValueKind.Id && type == "DOUBLE")
         {
             // Detection gives the type JSON to numbers among strings.
@@ -147,9 +167,27 @@ internal static partial class JsonTable
                 : ColumnReading.Plain(ColumnReading.Text);
         }
 
-        return type == ColumnReading.Timestamp ? ColumnReading.InUtc(file)
+        if (isSampled && type == "DOUBLE" && survey.WholeDigits < LargeDigits && !survey.Seen.HasFlag(ColumnSurvey.Traits.Floating))
+            return new(type, type, value => $"CASE WHEN abs({value}) >= 1e{LargeDigits} THEN {ColumnReading.Error(file)} ELSE {value} END");
+
+        return form is { HasNanoseconds: true, HasOffset: false } ? ColumnReading.Checked(ColumnReading.Nanoseconds, file, asText: true)
+            : type == ColumnReading.Timestamp ? ColumnReading.InUtc(file)
             : isSampled ? ColumnReading.Checked(type, file, survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble))
             : ColumnReading.Plain(type);
+    }
+
+    /// <summary>Reads values of several types, or nulls. As JSON, numbers would be compared letter by letter.</summary>
+    private static ColumnReading Mixed(string file, ColumnForm form, bool isSampled)
+    {
+        if (form is { Kind: ValueKind.Empty } && isSampled)
+            return ColumnReading.Unsettled("JSON", file) with { ReadAs = "JSON" };
+
+        if (form is not { Kind: ValueKind.Integer or ValueKind.Number, Unit: '\0', Doubt: null })
+            return ColumnReading.Plain("JSON");
+
+        var type = form.Kind == ValueKind.Integer ? "BIGINT" : "DOUBLE";
+        var number = ColumnReading.Number(type, decimalComma: false, file);
+        return number with { ReadAs = "JSON", Value = value => number.Value(TypedColumn.WithoutMarkers($"({value}->>'$')")) };
     }
 
     /// <summary>Whether a file is JSON Lines: its first line is a whole object.</summary>
@@ -184,22 +222,33 @@ internal static partial class JsonTable
     /// A reading that fails for a key that first occurs beyond the sample; with given columns DuckDB would skip it.
     /// DuckDB detects the columns here, and an example record before the files makes it choose the wider types that the checks need.
     /// </summary>
-    internal sealed record Detecting(IReadOnlyList<string> Files, string Example, string Partitions, string Select)
+    internal sealed record Detecting(IReadOnlyList<string> Files, string Example, string Options, string Select, List<ResultColumn> Columns)
     {
-        private const string File = "\"cluster file\"";
+        public const string File = "\"cluster file\"";
 
-        public string Query(string folder, bool withFileName)
+        /// <summary>Whether a query's result would lack a later key.</summary>
+        public bool IsNeededBy(TableUses uses) => uses.HasStar || UsesObject(uses);
+
+        public string Query(string folder, string fileColumns, TableUses? uses)
         {
+            // DuckDB reports an unknown key only if it reads all columns.
+            var tests = string.Concat(Columns.Select(column => $"{SqlText.Identifier(column.Name)} IS NULL, "));
+            var all = uses is not null && (uses.HasPartialStar || UsesObject(uses)) ? $" AND coalesce({tests}true) IS NOT NULL" : "";
             var partitions = Files[0].Split('/', Path.DirectorySeparatorChar)[..^1].Where(name => HivePartitions.TryParse(name, out _));
             var example = Path.Combine(
                 Directory.CreateDirectory(Path.Combine([folder, .. partitions])).FullName, $"{Guid.NewGuid():N}.json");
             System.IO.File.WriteAllText(example, Example);
             return string.Create(CultureInfo.InvariantCulture, $"""
-                SELECT {Select}{(withFileName ? $", {StoreFiles.PathIn(File)} AS {TableUses.FileName}" : "")}
-                FROM read_json({Database.List([example, .. Files])}, {Partitions},
+                SELECT {Select}{fileColumns}
+                FROM read_json({Database.List([example, .. Files])}, {Options},
                     filename = 'cluster file', maximum_sample_files = {SampleFiles + 1})
-                WHERE {File} <> {SqlText.Quoted(example)}
+                WHERE {File} <> {SqlText.Quoted(example)}{all}
                 """);
         }
+
+        private bool UsesObject(TableUses uses) => Columns.Exists(column => UsesObject(uses, new SqlType(column.Type, column.Name)));
+
+        private static bool UsesObject(TableUses uses, SqlType type) => type.Text.Contains("STRUCT(", StringComparison.Ordinal)
+            && ((type.Name.Length > 0 && uses.UsesWhole(type.Name)) || type.Children.Any(child => UsesObject(uses, child)));
     }
 }

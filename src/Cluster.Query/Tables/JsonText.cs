@@ -22,14 +22,10 @@ internal static class JsonText
 
     /// <param name="group">A call of <c>read_json_objects</c>, for files all of whose records were inspected.</param>
     /// <param name="columns">The columns that its select list needs.</param>
-    /// <param name="mixed">The columns with values of another shape, which must fail and not become NULL.</param>
     /// <param name="partitions">The columns that folders give.</param>
-    public static TableReading Reading(
-        FileGroup group, List<ResultColumn> columns, HashSet<string> mixed, IReadOnlyList<ResultColumn> partitions)
+    public static TableReading Reading(FileGroup group, List<ResultColumn> columns, IReadOnlyList<ResultColumn> partitions)
     {
-        var types = columns.ToDictionary(
-            column => column.Name,
-            column => new SqlType(mixed.Contains(column.Name) && column.Type[^1] is ')' or ']' ? "JSON" : column.Type));
+        var types = columns.ToDictionary(column => column.Name, column => new SqlType(column.Type));
         var structure = JsonSerializer.Serialize(
             types.ToDictionary(type => type.Key, type => type.Value.With(leaf => leaf.Text == "JSON" ? "JSON" : ColumnReading.Text)));
         var values = TableReading.Select(

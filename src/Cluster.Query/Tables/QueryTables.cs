@@ -1,5 +1,8 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -7,32 +10,36 @@ namespace Cluster.Query;
 
 /// <summary>
 /// Gives a query a view for each file, glob or folder that it names, and a macro for each call of <c>read_csv</c> or <c>read_json</c>
-/// with no option but an encoding. Other calls are left to DuckDB. One object serves all attempts at one query.
+/// that follows the file rules. Other calls are left to DuckDB. One object serves all attempts at one query.
 /// </summary>
 /// <param name="request">The query.</param>
 /// <param name="folder">A folder that is deleted after the query.</param>
 /// <param name="copies">The worker's Parquet copies.</param>
-internal sealed class QueryTables(WorkerRequest request, string folder, TextCopies copies)
+internal sealed partial class QueryTables(WorkerRequest request, string folder, TextCopies copies)
 {
+    private const int MaxOptions = 32;
+
     private readonly HashSet<string> _inspectWhole = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Source> _sources = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IReadOnlyList<FileGroup>> _groups = new(StringComparer.Ordinal);
-    private readonly List<string> _warnings = [];
     private readonly List<string> _typeWarnings = [];
-    private readonly HashSet<string> _texts = [];
     private readonly Dictionary<int, Source> _places = [];
     private readonly Dictionary<string, Dictionary<string, TypedColumn>> _types = new(StringComparer.Ordinal);
 
     /// <summary>The readings by inferred types in this attempt. Some have a converted copy, which must not be made twice.</summary>
-    private readonly Dictionary<string, TableReading?> _inferred = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TableReading> _inferred = new(StringComparer.Ordinal);
     private UsedColumns? _columns;
     private bool _isEdited;
 
     /// <summary>The file groups of each table that is not left to DuckDB. Empty for a table that cannot be split across silos.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
 
-    public IReadOnlyList<string> Warnings => [.. _warnings.Union(_typeWarnings).Union(_sources.Values
-        .SelectMany(source => source.Reading.TextWarnings).Where(one => _texts.Contains(one.Column)).Select(one => one.Text))];
+    public IReadOnlyList<string> Warnings => [.. _typeWarnings.Distinct()];
+
+    public IEnumerable<Source> Sources => _sources.Values;
+
+    /// <summary>The first file of a table that has neither a header nor a row; null if there is no such table.</summary>
+    public string? EmptyFile => _inferred.Values.FirstOrDefault(reading => reading.IsEmpty)?.Groups[0].Files[0];
 
     /// <summary>Whether some columns are read by the types of their targets.</summary>
     public bool HasTypes => _types.Count > 0;
@@ -51,9 +58,6 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
 
     public void Warn(string warning) => _typeWarnings.Add(warning);
 
-    /// <summary>Notes the names of columns whose target is text.</summary>
-    public void NoteText(IEnumerable<string> columns) => _texts.UnionWith(columns);
-
     /// <summary>Sets the types for the next <see cref="Create"/>.</summary>
     public void Retype(Source source, Dictionary<string, TypedColumn> types)
     {
@@ -63,7 +67,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     }
 
     /// <summary>Returns how files are read, with other types than the inferred ones for some columns.</summary>
-    public TableReading? Read(DuckDBConnection database, FoundFiles files, Dictionary<string, TypedColumn>? types)
+    public TableReading Read(DuckDBConnection database, FoundFiles files, Dictionary<string, TypedColumn>? types)
     {
         if (!_inferred.TryGetValue(files.Key, out var inferred))
         {
@@ -72,7 +76,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         }
 
         return types is null ? inferred : TableReadings.Of(
-            database, files with { Types = types }, inferred!.IsSampled ? Inspection.Sample : Inspection.Whole, folder, request.SpillBytes);
+            database, files with { Types = types }, inferred.IsSampled ? Inspection.Sample : Inspection.Whole, folder, request.SpillBytes);
     }
 
     /// <summary>
@@ -110,9 +114,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         _columns = uses.Columns;
         _sources.Clear();
         _groups.Clear();
-        _warnings.Clear();
         _places.Clear();
         var edits = new List<(TableUse Table, string Token)>();
+        var assignments = new List<int>();
         var withNaN = new HashSet<int>();
         var named = uses.Tables.Where(table => table.Paths is null).ToLookup(table => table.Name);
         foreach (var name in tables.Union(uses.Tables.Where(table => table.IsQualified).Select(table => table.Name)))
@@ -140,14 +144,15 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             var macro = string.Create(CultureInfo.InvariantCulture, $"{call.Name[..^2]}{_sources.Count:D2}");
             var key = string.Create(CultureInfo.InvariantCulture, $"{call.Name}@{call.Place}");
             var paths = call.Paths!.SelectMany(path => Values(parameters, path)).ToList();
-            var encoding = call.Encoding is { } given ? string.Join(", ", Values(parameters, given)) : null;
-            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths, encoding) is not { } files)
+            var given = ReadOptions.Of(database, call.Call!, parameters);
+            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths, given) is not { } files)
                 continue;
 
             if (Add(database, uses, files, key, macro, call.Name))
             {
                 _places[call.Place] = _sources[macro];
                 edits.Add((call, macro));
+                assignments.AddRange(Assignments(text, call));
             }
             else if (MayHideNaN(files))
             {
@@ -161,6 +166,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
                 && (withNaN.Contains(place) || !uses.Tables.Any(use => use.Place == place)))
             .SelectMany(table => ParquetTable.ExpectNaN(text, table, uses)).ToList();
         _isEdited |= options.Count > 0;
+        text = WithEquals(text, assignments);
         text = TableUses.Replace(text, [.. options, .. edits.Select(edit => (edit.Table.Place, (Func<string, string>)(_ => edit.Token)))]);
 
         // The parts of a split query select their files by the names of the links.
@@ -187,7 +193,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         {
             if (source is { HasFileName: false, Reading: { IsCopy: false, Groups: [{ Files: [var file], Function: not "read_parquet" }] } }
                 && !_types.ContainsKey(source.Files.Key)
-                && copies.Find(database, file, source.Reading.Query(false), () => Rows(source, hasStar: true)) is { } copy)
+                && copies.Find(database, file, source.Reading.Query(false), () => Rows(source, uses: null)) is { } copy)
             {
                 Define(database, name, source, ParquetRows.Reading(database, [copy]));
             }
@@ -195,24 +201,51 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     }
 
     /// <summary>
-    /// Returns whether the query should run again, with all rows of a table inspected, because a row beyond its sample failed.
+    /// Returns whether the query should run again, with all rows of a table inspected, because of a row beyond its sample.
     /// </summary>
     public bool InspectsMoreAfter(DuckDBException failure)
     {
         // All parts of a query must give the same types. The silo runs the query whole when a part fails.
-        if (request.IsTree || !ColumnReading.IsRowFault(failure))
+        var mayNameLateKey = UnknownName().IsMatch(failure.Message);
+        if (request.IsTree || !(mayNameLateKey || ColumnReading.IsRowFault(failure)))
             return false;
 
-        var sampled = _sources.Values.Where(source => source.Reading.IsSampled && !_inspectWhole.Contains(source.Files.Key)).ToList();
+        var sampled = _sources.Values.Where(source => source.Reading.IsSampled && !_inspectWhole.Contains(source.Files.Key))
+            .Where(source => !mayNameLateKey || source.Files.Function != "read_csv").ToList();
         var named = sampled.FindAll(source => source.Files.Files.Any(file => failure.Message.Contains(file, StringComparison.Ordinal)));
         _inspectWhole.UnionWith((named.Count > 0 ? named : sampled).Select(source => source.Files.Key));
         return sampled.Count > 0;
     }
 
-    /// <summary>An error with the names that the user wrote, and with the warnings, which may explain it.</summary>
-    public string Explain(string error) => string.Join("\nWarning: ", _warnings.Distinct().Prepend(_sources
-        .Where(source => source.Value.Function is not null)
-        .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
+    /// <summary>Checks the compressed files. One that may end with totals fails a query that has inspected only its first rows.</summary>
+    public void CheckCompressed(DuckDBConnection database)
+    {
+        foreach (var file in TextFiles.CheckCompressed(database, request.Threads))
+        {
+            var sampled = Sources.Where(source => source is { Reading.IsSampled: true, Files.Function: "read_csv" });
+            if (sampled.Any(source => source.Files.Files.Contains(file)) || request.Slice.Length > 0)
+                Database.Run(database, $"SELECT {ColumnReading.Error(file)}");
+        }
+    }
+
+    /// <summary>An error with the names that the user wrote.</summary>
+    public string Explain(string error) => _sources.Where(source => source.Value.Function is not null)
+        .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal));
+
+    /// <summary>The positions of := and => in a call. A macro takes options only as expressions, which it ignores.</summary>
+    private static IEnumerable<int> Assignments(string text, TableUse call)
+    {
+        var (start, depth) = (Encoding.UTF8.GetCharCount(Encoding.UTF8.GetBytes(text), 0, call.Place), 0);
+        foreach (var token in SqlToken.Read(TableUses.Written(text, call.Call!)))
+        {
+            depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0;
+            if (depth == 1 && text.AsSpan(start + token.Start) is [':', '=', ..] or ['=', '>', ..])
+                yield return start + token.Start;
+        }
+    }
+
+    private static string WithEquals(string text, List<int> assignments) =>
+        assignments.Aggregate(text, (edited, at) => $"{edited[..at]}= {edited[(at + 2)..]}");
 
     /// <summary>The strings in a constant or a parameter. Any other value is an empty path, which leaves the call to DuckDB.</summary>
     private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, (string? Constant, string? Parameter) given) =>
@@ -224,10 +257,14 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             _ => [""],
         };
 
-    private static void Define(DuckDBConnection database, string name, Source source, string rows) =>
-        Database.Run(database, source.Function is null
-            ? $"CREATE OR REPLACE TEMP VIEW {SqlText.Identifier(name)} AS {rows}"
-            : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\", encoding := NULL) AS TABLE {rows}");
+    /// <summary>A macro reads a view, because its parameters would hide the columns and options of the same names.</summary>
+    private static void Define(DuckDBConnection database, string name, Source source, string rows)
+    {
+        var view = SqlText.Identifier(source.Function is null ? name : $"cluster {name}");
+        var ignored = string.Concat(Enumerable.Range(0, MaxOptions).Select(number => $", option{number} := NULL"));
+        Database.Run(database, $"CREATE OR REPLACE TEMP VIEW {view} AS {rows}"
+            + (source.Function is null ? "" : $";\nCREATE OR REPLACE TEMP MACRO {name}(paths{ignored}) AS TABLE FROM {view}"));
+    }
 
     /// <summary>Defines a view or macro over files. Returns false if DuckDB reads them correctly without one.</summary>
     private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
@@ -242,26 +279,29 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             TextFiles.Note(files.Files);
 
         var reading = Read(database, files, _types.GetValueOrDefault(files.Key));
-        if (reading is null || (reading.IsDefault && files.AreAsNamed))
+        if (reading.IsDefault && files.AreAsNamed)
             return false;
 
         var hasFileName = uses.Names(TableUses.FileName) && !ResultColumns.Of(database, reading.Query(false), [])
             .Any(column => column.Name.Equals(TableUses.FileName, StringComparison.OrdinalIgnoreCase));
         var source = _sources[name] = new Source(files, reading, function, hasFileName);
-        Define(database, name, source, uses.Columns.Select(database, files.Function, files.Files, Rows(source, uses.HasStar)));
-        _warnings.AddRange(reading.WarningsFor(uses));
+        Define(database, name, source, uses.Columns.Select(database, files.Function, files.Files, Rows(source, uses)));
         if (!(reading.IsDefault && Directory.Exists(key)))
         {
-            var isDivisible = reading is { IsDivisible: true, IsDefault: false } && !(uses.HasStar && reading.ForAllColumns is not null);
+            var isDivisible = reading is { IsDivisible: true, IsDefault: false } && reading.ForAllColumns?.IsNeededBy(uses) != true;
             _groups[key] = isDivisible ? reading.Groups : [];
         }
 
         return true;
     }
 
-    private string Rows(Source source, bool hasStar) => hasStar && source.Reading.ForAllColumns is { } all
-        ? all.Query(folder, source.HasFileName)
+    /// <summary>The rows of a table for a query, or for one that reads all of it.</summary>
+    private string Rows(Source source, TableUses? uses) => source.Reading.ForAllColumns is { } all && (uses is null || all.IsNeededBy(uses))
+        ? all.Query(folder, source.Reading.FileColumns(JsonTable.Detecting.File, source.HasFileName), uses)
         : source.Reading.Query(source.HasFileName);
+
+    [GeneratedRegex("^Binder Error: (Referenced column|Could not find key|Column .* (does not exist|not found)|.* does not have a column)")]
+    private static partial Regex UnknownName();
 
     internal sealed record Source(FoundFiles Files, TableReading Reading, string? Function, bool HasFileName);
 }

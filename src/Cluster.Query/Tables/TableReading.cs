@@ -7,8 +7,6 @@ namespace Cluster.Query;
 /// <param name="Groups">The files by layout.</param>
 internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
 {
-    private const int MaxWarnings = 10;
-
     /// <summary>Whether only the first rows were inspected. A later row may then fail a query, and all rows must be inspected.</summary>
     public bool IsSampled { get; init; }
 
@@ -33,21 +31,27 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>For JSON, another reading for queries that select all columns.</summary>
     public JsonTable.Detecting? ForAllColumns { get; init; }
 
-    /// <summary>The warnings, each with the column that it concerns or null.</summary>
-    public IReadOnlyList<(string? Column, string Text)> Warnings { get; init; } = [];
+    /// <summary>The names of the columns in the files, without those that only folders give.</summary>
+    public IReadOnlyList<string> OwnColumns { get; init; } = [];
 
-    /// <summary>Warnings that apply only if the column's target is text.</summary>
-    public IReadOnlyList<(string Column, string Text)> TextWarnings { get; init; } = [];
+    public IReadOnlyList<ColumnDoubt> Doubts { get; init; } = [];
+
+    /// <summary>Whether no file has a header or a row.</summary>
+    public bool IsEmpty { get; init; }
+
+    /// <summary>The name that the user gave to a column with each row's file; null if there is none.</summary>
+    public string? FileColumn { get; init; }
 
     /// <summary>
     /// The columns that folders such as <c>year=2024</c> give, and the options that fix their types for any subset of the files.
     /// </summary>
     public static (IReadOnlyList<ResultColumn> Columns, string Options) Partitions(
-        DuckDBConnection database, IReadOnlyList<string> files, Dictionary<string, TypedColumn>? types = null)
+        DuckDBConnection database, IReadOnlyList<string> files, FoundFiles? table = null)
     {
-        var query = $"FROM read_csv({Database.List(files)}, auto_detect = false, columns = {{'cluster row': 'VARCHAR'}})";
+        var query = $"FROM read_csv({Database.List(files)}, auto_detect = false, columns = {{'cluster row': 'VARCHAR'}}"
+            + $"{table?.Options.Sql("hive_partitioning", "hive_types", "hive_types_autocast")})";
         List<ResultColumn> columns = files.All(file => file.Contains('=')) ? [.. ResultColumns.Of(database, query, []).Skip(1)] : [];
-        columns = columns.ConvertAll(column => column with { Type = types?.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
+        columns = columns.ConvertAll(column => column with { Type = table?.Types.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
         return (columns, columns.Count == 0 ? "hive_partitioning = false" : $"hive_partitioning = true, hive_types = {Struct(columns)}");
     }
 
@@ -71,19 +75,14 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         // DuckDB computes a union's first column even for count(*), so that column must not be one that can raise an error.
         var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
         var union = string.Join(" UNION ALL ", Groups.Select(group =>
-            $"SELECT {first}{group.Select}{(withFileName ? $", {StoreFiles.PathIn(FileName)} AS {TableUses.FileName}" : "")} "
+            $"SELECT {first}{group.Select}{FileColumns(FileName, withFileName)} "
             + "FROM " + From($"{group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})")
             + (group.Where is null ? "" : $" WHERE {group.Where}")));
         return Groups.Count > 1 ? $"SELECT * EXCLUDE (\"cluster row\") FROM ({union})" : union;
     }
 
-    /// <summary>The warnings that concern a query.</summary>
-    public IEnumerable<string> WarningsFor(TableUses query)
-    {
-        var all = Warnings.Where(warning => warning.Column is null || query.MayRead(warning.Column))
-            .Select(warning => warning.Text).ToList();
-        return all.Count <= MaxWarnings
-            ? all
-            : [.. all[..MaxWarnings], $"There are {all.Count - MaxWarnings} more warnings for this table."];
-    }
+    /// <summary>The end of a select list, with the columns that show the file that <paramref name="file"/> names.</summary>
+    public string FileColumns(string file, bool withFileName) => string.Concat(
+        new[] { FileColumn, withFileName ? TableUses.FileName : null }.OfType<string>()
+            .Select(name => $", {StoreFiles.PathIn(file)} AS {SqlText.Identifier(name)}"));
 }

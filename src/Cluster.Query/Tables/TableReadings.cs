@@ -23,26 +23,26 @@ internal static class TableReadings
 
     private const int MaxKnown = 256;
 
-    private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading? Reading)> Known = [];
+    private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading Reading)> Known = [];
 
-    /// <summary>Returns how to read the files, or null to leave them to DuckDB, which reads them or reports the error.</summary>
+    /// <summary>Returns how to read the files.</summary>
     /// <param name="database">The query's connection.</param>
     /// <param name="table">The files.</param>
     /// <param name="depth">How much of them is inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
     /// <param name="maxBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="QueryException">The files cannot be read without a guess.</exception>
-    public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long maxBytes)
+    public static TableReading Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long maxBytes)
     {
         var versions = table.Files.Select(FileVersion.Of).ToArray();
         var key = string.Concat(table.Types.Select(type => $"\0{type}").Prepend(table.Key));
-        var isWhole = depth == Inspection.Whole || (depth == Inspection.Known && IsKnown(true));
+        var isWhole = depth == Inspection.Whole || table.Options.InspectsAll || (depth == Inspection.Known && IsKnown(true));
         if (IsKnown(isWhole))
             return Known[(key, isWhole)].Reading;
 
         var isSettled = Array.TrueForAll(versions, version => version is { IsSettled: true });
         var reading = Inspect(database, table, isWhole, folder, maxBytes);
-        if (isSettled && reading is not { IsCopy: true })
+        if (isSettled && !reading.IsCopy)
         {
             if (Known.Count == MaxKnown)
                 Known.Clear();
@@ -55,7 +55,7 @@ internal static class TableReadings
         bool IsKnown(bool whole) => Known.TryGetValue((key, whole), out var known) && known.Versions.SequenceEqual(versions);
     }
 
-    private static TableReading? Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long maxBytes)
+    private static TableReading Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long maxBytes)
     {
         if (table.Function == "read_parquet")
         {
@@ -66,17 +66,19 @@ internal static class TableReadings
                 : parquet;
         }
 
-        var files = NotEmpty(database, table.Files);
+        // An empty workbook is damaged, and has an error of its own.
+        var filled = NotEmpty(database, table.Files).ToHashSet();
+        var files = table.Files.Where(file => filled.Contains(file) || WorkbookText.IsWorkbook(file)).ToList();
         try
         {
-            var texts = files.ConvertAll(file => TextFiles.InUtf8(file, table.Encoding, folder, maxBytes));
-            var reading = files.Count == 0 ? null
-                : table.Function == "read_csv" ? CsvTable.Read(database, texts, table.Types, isWhole, folder, maxBytes)
-                : JsonTable.Read(database, texts, table.Function, table.Types, isWhole);
-            if (!texts.SequenceEqual(files))
-                return (reading ?? new TableReading([new(texts, table.Function, "")])) with { IsCopy = true, IsDivisible = false };
+            var encoding = table.Options.Text("encoding");
+            var texts = table with { Files = files.ConvertAll(file => TextFiles.InUtf8(file, encoding, folder, maxBytes)) };
+            var reading = files.Count == 0 ? null : Read(texts, isWhole);
+            if (reading is null)
+                return new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true, IsEmpty = true };
 
-            return reading ?? (table.AreAsNamed ? null : new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true });
+            FolderColumns.RefuseContradiction(database, texts, reading.OwnColumns, plain => Read(plain, whole: true)!);
+            return texts.Files.SequenceEqual(files) ? reading : reading with { IsCopy = true, IsDivisible = false };
         }
         catch (TableException e)
         {
@@ -85,6 +87,19 @@ internal static class TableReadings
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new QueryException($"{files[0]}{(files.Count > 1 ? " or a file beside it" : "")} cannot be read: {e.Message}");
+        }
+
+        TableReading? Read(FoundFiles texts, bool whole)
+        {
+            if (texts.Options.DeclareAll())
+                return new TableReading([new(texts.Files, texts.Function, texts.Options.ForText)]) { IsDivisible = false };
+
+            var found = texts.Function == "read_csv"
+                ? CsvTable.Read(database, texts, whole, folder, maxBytes)
+                : JsonTable.Read(database, texts, whole);
+            return found is null || texts.Options.FileColumn is not { } name
+                ? found
+                : found with { FileColumn = name, IsDivisible = false };
         }
     }
 

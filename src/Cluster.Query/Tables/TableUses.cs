@@ -20,10 +20,11 @@ internal sealed partial class TableUses
     private static readonly ConditionalWeakTable<CheckedQuery, TableUses> Known = [];
 
     private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _lastNames = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<TableUse> _tables = [];
     private bool _usesPositions;
 
-    /// <summary>The tables by name, and the calls of <c>read_csv</c> and <c>read_json</c> with no option but an encoding.</summary>
+    /// <summary>The tables by name, and the calls of readers that follow the file rules.</summary>
     public IReadOnlyList<TableUse> Tables => _tables;
 
     /// <summary>The nodes of all tables by name and all table functions.</summary>
@@ -32,6 +33,9 @@ internal sealed partial class TableUses
     public UsedColumns Columns { get; private set; } = null!;
 
     public bool HasStar { get; private set; }
+
+    /// <summary>Whether a star stands for only some columns.</summary>
+    public bool HasPartialStar { get; private set; }
 
     /// <summary>Whether the query casts something other than a constant or a parameter to text or to a decimal.</summary>
     public bool HasCast { get; private set; }
@@ -56,6 +60,9 @@ internal sealed partial class TableUses
 
     /// <summary>Whether any expression in the query uses this column or table name.</summary>
     public bool Names(string name) => _names.Contains(name);
+
+    /// <summary>Whether any expression uses this column or field itself, and not a field of it.</summary>
+    public bool UsesWhole(string name) => _lastNames.Contains(name);
 
     public bool MayRead(string column) => HasStar || _usesPositions || Names(column);
 
@@ -205,6 +212,9 @@ internal sealed partial class TableUses
     private void SeeColumns(JsonObject node)
     {
         HasStar |= Text(node, "class") == "STAR";
+        HasPartialStar |= Text(node, "class") == "STAR"
+            && (node["expr"] is not null || ExceptionLists.Any(list => node[list] is JsonArray { Count: > 0 }));
+        _lastNames.Add(node["column_names"] is JsonArray and [.., { } last] ? (string)last! : "");
         HasCast |= Text(node["cast_type"], "id") is "VARCHAR" or "DECIMAL"
             && Text(node["child"], "class") is not ("CONSTANT" or "PARAMETER");
         _usesPositions |= Text(node, "class") == "POSITIONAL_REFERENCE" || node["column_name_alias"] is JsonArray { Count: > 0 };
@@ -232,16 +242,16 @@ internal sealed partial class TableUses
             && Text(call, "function_name") is { } function && FolderTables.PlainReader(function) is { } reader && !Names(function))
         {
             var options = QueryTree.Options(node).ToList();
-            var hasOnlyEncoding = reader != "read_parquet" && options is [var only] && IsEncoding(only.Name)
-                && Text(only.Value, "class") is "CONSTANT" or "PARAMETER";
-            if (options.Count > 0 && !hasOnlyEncoding)
+            var names = options.ConvertAll(option => option.Name);
+            var needsNoRules = reader == "read_parquet" ? names.Count > 0 : ReadOptions.DeclareAll(names) && !names.Exists(IsEncoding);
+            if (needsNoRules || names.Contains(""))
                 return;
 
             var items = Text(argument, "function_name") == "list_value" ? argument["children"]!.AsArray().ToList() : [argument];
             _tables.Add(new TableUse(place, function)
             {
                 Paths = [.. items.Select(ValueOf)],
-                Encoding = hasOnlyEncoding ? ValueOf(options[0].Value) : null,
+                Call = node,
             });
         }
 
@@ -270,6 +280,6 @@ internal sealed record TableUse(int Place, string Name)
     /// <summary>The paths given to a function, each a constant, a parameter or neither; null for a table by name.</summary>
     public IReadOnlyList<(string? Constant, string? Parameter)>? Paths { get; init; }
 
-    /// <summary>The encoding given to a function, or null.</summary>
-    public (string? Constant, string? Parameter)? Encoding { get; init; }
+    /// <summary>The node of a function's call; null for a table by name.</summary>
+    public JsonObject? Call { get; init; }
 }

@@ -179,7 +179,6 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             types[column.Name] = new TypedColumn(FileColumn.Text, IsNumber: true, TypedColumn.WithoutMarkers(TypedColumn.Read));
         }
 
-        tables.NoteText(table.Columns.Where(column => column.Targets.Contains(FileColumn.Text)).Select(column => column.Name));
         tables.Retype(table.Source, types);
     }
 

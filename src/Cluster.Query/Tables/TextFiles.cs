@@ -17,7 +17,8 @@ internal static partial class TextFiles
     private const int MaxKnown = 100_000;
     private const int SampleBytes = 4096;
 
-    private static readonly HashSet<(string Path, FileVersion? Version)> KnownWhole = [];
+    /// <summary>The files that are whole, and whether each is compressed and ends with a labeled row.</summary>
+    private static readonly Dictionary<(string Path, FileVersion? Version), bool> KnownWhole = [];
     private static readonly HashSet<string> Noted = new(StringComparer.Ordinal);
     private static readonly Dictionary<(string File, string? Encoding), string> Copies = [];
     private static long _copiedBytes;
@@ -38,7 +39,8 @@ internal static partial class TextFiles
 
     /// <summary>The text of a file, or of a result of <see cref="InUtf8"/>.</summary>
     /// <exception cref="TableException">A workbook cannot be read. Reading throws it for invalid text.</exception>
-    public static Stream Open(string path) => Copies.ContainsValue(path) ? Share(path) : Open(path, FormatOf(path));
+    public static Stream Open(string path, string? sheet = null) =>
+        Copies.ContainsValue(path) ? Share(path) : Open(path, FormatOf(path, sheet: sheet));
 
     /// <summary>Returns the file if it is a workbook or DuckDB can read it in place, and otherwise a copy of its text.</summary>
     /// <param name="file">The file.</param>
@@ -85,7 +87,7 @@ internal static partial class TextFiles
     {
         foreach (var call in calls)
         {
-            // A name that our rules do not resolve, such as a file: URL.
+            // A name that our rules do not resolve, such as log.txt.gz.
             if (Text(call, "table_name") is { } name && TextFormat.CompressionOf(name) != TextContainer.None)
                 CheckWhole(FilesIn(database, $"FROM read_blob({SqlText.Quoted(name)})", []), threads);
 
@@ -106,14 +108,13 @@ internal static partial class TextFiles
         }
     }
 
-    /// <summary>Checks the noted files that DuckDB decompresses.</summary>
+    /// <summary>Checks the noted files that DuckDB decompresses. Returns those that end with a labeled row.</summary>
     /// <exception cref="QueryException">One is damaged, or was cut off.</exception>
-    public static void CheckCompressed(DuckDBConnection database, int threads)
+    public static List<string> CheckCompressed(DuckDBConnection database, int threads)
     {
         var compressed = InPlace.Where(file => TextFormat.CompressionOf(file) != TextContainer.None).ToList();
         StoreFiles.Fetch(compressed);
-        if (compressed.Count > 0)
-            CheckWhole(TableReadings.NotEmpty(database, compressed), threads);
+        return compressed.Count == 0 ? [] : CheckWhole(TableReadings.NotEmpty(database, compressed), threads);
     }
 
     /// <summary>Returns the error of all readers for a file that DuckDB failed on because it is not valid text; otherwise null.</summary>
@@ -125,7 +126,7 @@ internal static partial class TextFiles
     /// <summary>Adds how SQL spells the option.</summary>
     public static QueryException Refusal(TableException fault) => new(fault is { IsNotText: true, InnerException: null }
         ? $"{fault.Message} In SQL, write read_csv(path, encoding = 'windows-1252'), or the same with read_json."
-        : fault.Message);
+        : fault.Explain(ReadOptions.Spell));
 
     /// <summary>DuckDB opens each file before this program does, so that its access restrictions also apply here.</summary>
     private static List<string> FilesOf(DuckDBConnection database, JsonObject call, List<DuckDBParameter> parameters)
@@ -158,21 +159,31 @@ internal static partial class TextFiles
         }
     }
 
-    private static void CheckWhole(List<string> files, int threads)
+    private static List<string> CheckWhole(List<string> files, int threads)
     {
-        var versions = files.ConvertAll(file => (Path: file, Version: FileVersion.Of(file))).FindAll(file => !KnownWhole.Contains(file));
-        var faults = new QueryException?[versions.Count];
-        Parallel.For(0, faults.Length, new() { MaxDegreeOfParallelism = threads }, i => faults[i] = Damage(versions[i].Path));
+        var versions = files.ConvertAll(file => (Path: file, Version: FileVersion.Of(file)));
+        var (faults, haveLabels) = (new QueryException?[files.Count], new bool[files.Count]);
+        Parallel.For(0, files.Count, new() { MaxDegreeOfParallelism = threads }, i =>
+        {
+            if (!KnownWhole.TryGetValue(versions[i], out haveLabels[i]))
+                faults[i] = FaultOf(files[i], () => haveLabels[i] = HasLabel(files[i]));
+        });
         if (Array.Find(faults, fault => fault is not null) is { } first)
             throw first;
 
         if (KnownWhole.Count > MaxKnown)
             KnownWhole.Clear();
 
-        KnownWhole.UnionWith(versions.Where(file => file.Version is { IsSettled: true }));
+        foreach (var (i, file) in versions.Index().Where(file => file.Item.Version is { IsSettled: true }))
+            KnownWhole[file] = haveLabels[i];
 
-        static QueryException? Damage(string file) => FaultOf(
-            file, () => ReadToEnd(FormatOf(file) is { IsCompressed: true } format ? format.Decompress(Share(file), file) : Stream.Null));
+        return [.. files.Where((_, i) => haveLabels[i])];
+
+        static bool HasLabel(string file)
+        {
+            using var text = FormatOf(file) is { IsCompressed: true } format ? format.Decompress(Share(file), file) : null;
+            return text is not null && FileTail.HasLabel(text);
+        }
     }
 
     private static void ReadToEnd(Stream content)
@@ -198,12 +209,12 @@ internal static partial class TextFiles
         }
     }
 
-    private static TextFormat FormatOf(string path, string? encoding = null)
+    private static TextFormat FormatOf(string path, string? encoding = null, string? sheet = null)
     {
         Span<byte> head = stackalloc byte[TextFormat.HeadBytes];
         using var file = Share(path);
         head = head[..file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false)];
-        return TextFormat.Of(encoding).Detect(head, () => Share(path), path, new SheetChoice(null));
+        return TextFormat.Of(encoding).Detect(head, () => Share(path), path, new SheetChoice(sheet));
     }
 
     private static Stream Open(string path, TextFormat format) => format.Validate(format.Open(Share(path), path), path);

@@ -15,7 +15,7 @@ internal sealed record TypedColumn(string ReadAs, bool IsNumber, string Value)
     public static string WithoutMarkers(string text)
     {
         var markers = MissingValues.All.Where(marker => !MissingValues.IsNotFinite(marker)).Select(marker => marker.ToUpperInvariant());
-        return $"CASE WHEN upper({text}) NOT IN ({string.Join(", ", markers.Select(SqlText.Quoted))}) THEN {text} END";
+        return $"CASE WHEN upper({text}) NOT IN ({string.Join(", ", markers.Append("").Select(SqlText.Quoted))}) THEN {text} END";
     }
 
     /// <summary>A number's text without a negative exponent. DuckDB casts '5e-10' to the DECIMAL 0.01.</summary>

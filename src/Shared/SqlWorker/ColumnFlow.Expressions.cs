@@ -14,6 +14,13 @@ internal sealed partial class ColumnFlow
         "regexp_replace", "regexp_extract", "translate", "reverse", "lcase", "ucase", "strip_accents", "nfc_normalize",
     ];
 
+    /// <summary>Functions that look at a value's text, or pass it on.</summary>
+    private static readonly string[] Looking =
+    [
+        "length", "len", "strlen", "contains", "typeof", "regexp_matches", "regexp_full_match", "regexp_replace", "regexp_extract",
+        "any_value", "first", "last", "list", "array_agg", "string_agg", "to_json", "json_type", "->>", "json_extract_string",
+    ];
+
     private static readonly Value Other = new("", []);
 
     private static void Compute(Flow flow)
@@ -27,9 +34,18 @@ internal sealed partial class ColumnFlow
             flow.Column.WithParts().ToList().ForEach(part => part.NeedsInferredType = true);
     }
 
-    private static Value Computed(IEnumerable<Value> operands)
+    private static void NoteComputed(Flow flow)
+    {
+        foreach (var part in flow.Column.WithParts())
+            part.IsComputed |= flow.Route < Route.CastToText;
+    }
+
+    private static Value Computed(IEnumerable<Value> operands, string function = "")
     {
         var flows = operands.SelectMany(operand => operand.Flows).ToList();
+        if (!Looking.Contains(function))
+            flows.ForEach(NoteComputed);
+
         flows.ForEach(Compute);
         return new Value("", [.. flows.Select(flow => new Flow(flow.Column, Route.Computed)).Distinct()]);
     }
@@ -123,6 +139,9 @@ internal sealed partial class ColumnFlow
 
         foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
         {
+            if (isOrder || other.Type is not (FileColumn.Text or "JSON"))
+                NoteComputed(flow);
+
             var canTakeType = other.IsDeclared && flow is { Route: < Route.CastToText, Column.Parts: [] }
                 && flow.Column.IsMoreExact(other.Type);
             if (canTakeType && (!isOrder || FileColumn.AsDecimal(other.Type) is not null))
@@ -258,7 +277,7 @@ internal sealed partial class ColumnFlow
                 return Computed(arguments) with { Type = first.Type, IsDeclared = true };
             case (_, [var first, ..]) when SameType.Contains(name):
                 var unchanged = first.Flows.Where(flow => flow.Route <= Route.Combined).Select(flow => flow.Column);
-                return Computed(arguments) with { Picked = [.. unchanged, .. first.Picked] };
+                return Computed(arguments, name) with { Picked = [.. unchanged, .. first.Picked] };
             case ("->>" or "json_extract_string", [{ IsDeclared: true }, _]):
                 return Computed(arguments) with { Type = FileColumn.Text, IsDeclared = true };
             case ("nullif", [var value, var excluded]):
@@ -278,7 +297,7 @@ internal sealed partial class ColumnFlow
                 // A struct would become several columns.
                 return arguments is [var list] && !list.Type.EndsWith(')') ? Part(list, null) : Unknown()[0];
             default:
-                return Computed(arguments);
+                return Computed(arguments, name);
         }
     }
 

@@ -49,6 +49,9 @@ internal sealed partial class ColumnFlow(
 
             foreach (var flow in value.Flows)
             {
+                if (target is not (null or FileColumn.Text or "JSON"))
+                    NoteComputed(flow);
+
                 var type = target ?? (flow.AsksForText ? FileColumn.Text : null);
                 if (flow.Route == Route.Computed)
                     flow.Column.ComputeFor(new SqlType(type ?? ""));
@@ -139,6 +142,7 @@ internal sealed partial class ColumnFlow(
                 var sorted = Items(modifier, "orders").SelectMany(order => Ordered(order["expression"]!, scope))
                     .SelectMany(value => value.Flows).Where(flow => flow.Route != Route.CastToText).ToList();
                 sorted.FindAll(flow => flow.Place is not null).ForEach(Compute);
+                sorted.ForEach(NoteComputed);
                 _shown.AddRange(sorted);
             }
         }

@@ -34,6 +34,9 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     /// <summary>Whether the query needs the inferred type at a place where no cast can restore it.</summary>
     public bool NeedsInferredType { get; set; }
 
+    /// <summary>Whether a result depends on what its values mean, and not only on their text. A cast says what they mean.</summary>
+    public bool IsComputed { get; set; }
+
     /// <summary>Whether rows are grouped or matched by it.</summary>
     public bool IsKey { get; set; }
 
