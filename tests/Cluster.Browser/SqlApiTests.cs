@@ -53,12 +53,14 @@ public sealed class SqlApiTests(RunningCluster cluster)
     [InlineData("?format=arrow")]
     public async Task Warnings_AreInAHeader(string format)
     {
-        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "städte.csv"), "city,price\nOslo,3\nTotal,3\n", Cancel);
+        // Release 0.4.0 stored the views of PostgreSQL clients in this form.
+        await RunAsync(new { query = "CREATE VIEW outdated AS SELECT * FROM (SELECT CAST(3 AS INT) AS _t0) _q(\"n\")", write = true });
 
-        var answer = await RunAsync(new { query = "FROM 'städte.csv'" }, format);
+        var answer = await RunAsync(new { query = "FROM outdated" }, format);
+        await RunAsync(new { query = "DROP VIEW outdated", write = true });
 
         var warnings = JsonSerializer.Deserialize<string[]>(Assert.Single(answer.Headers.GetValues("Sql-Warnings")))!;
-        Assert.StartsWith("The last row of städte.csv (line 3)", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.StartsWith("The view outdated is from an earlier release", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class SqlReadingTests(RefereedCluster cluster) : IDisposable
     }
 
     [Fact]
-    public async Task Workbook_GivesItsFirstSheet_AndNamesTheOthers()
+    public async Task Workbook_GivesTheChosenSheet()
     {
         await WriteAsync("""
             import datetime, openpyxl
@@ -52,7 +52,7 @@ public sealed class SqlReadingTests(RefereedCluster cluster) : IDisposable
             book.save('sales.xlsx')
             """);
 
-        var table = await AskAsync("FROM 'sales.xlsx' ORDER BY sales.city");
+        var table = await AskAsync("FROM read_csv('sales.xlsx', sheet = 'Sheet') ORDER BY city");
 
         Assert.Equal([["Köln, \"K\"", "050", 1.234, new DateOnly(2024, 2, 1)], ["Oslo", "123", 7.0, null]], table.Rows);
     }

@@ -19,7 +19,7 @@ internal sealed record FileGroup(IReadOnlyList<string> Files, string Function, s
     /// <summary>Whether the files are Parquet files in a store that parts may divide with <see cref="Where"/>.</summary>
     public bool HasRowNumbers { get; init; }
 
-    /// <summary>A condition on <c>file_row_number</c>; null for all rows. Only queries over stores have one.</summary>
+    /// <summary>The condition that selects the rows, or fails for one that needs another reading; null for all rows.</summary>
     public string? Where { get; init; }
 }
 

@@ -225,8 +225,12 @@ def check_errors():
     with open(f"{PIPE}.csv", "w") as file:
         file.write("city,sales\nOslo,1\nRome,2\nTotal,3\n")
     connection.add_notice_handler(lambda notice: notices.append(notice.message_primary))
-    same((6,), connection.execute("SELECT sum(sales) FROM read_csv(%s)", [file.name]).fetchone())
-    assert "total" in notices[0].lower(), notices
+    same((3,), connection.execute("SELECT sum(sales) FROM read_csv(%s)", [file.name]).fetchone())
+    # Release 0.4.0 stored the views of PostgreSQL clients in this form.
+    connection.execute('CREATE VIEW outdated AS SELECT * FROM (SELECT CAST(3 AS INT) AS _t0) _q("n")')
+    connection.execute("FROM outdated")
+    connection.execute("DROP VIEW outdated")
+    assert any("earlier release" in notice for notice in notices), notices
     assert "MaxMessageBytes" in str(fails("54000", connection.execute, "SELECT %s", ["x" * (5 << 20)]))
 
 

@@ -80,7 +80,7 @@ public sealed class WindowsPathTests(WindowsPathTests.Silo silo) : IClassFixture
     }
 
     [LongTheory]
-    [InlineData(@"CREATE TABLE t AS FROM read_csv('@\My Data\*.csv', header = true)", @"would skip @\My Data\B.CSV")]
+    [InlineData(@"CREATE TABLE t AS FROM read_csv('@\My Data\*.csv', columns = {n: 'INT'})", @"would skip @\My Data\B.CSV")]
     [InlineData(@"COPY (SELECT 1) TO '@\My Data\a.csv:hidden.csv'", "a stream within a file")]
     [InlineData("COPY (SELECT 1) TO 'store://main/a:b.csv'", "Windows forbids")]
     [InlineData("COPY (SELECT 1) TO 'store://main/aux/a.csv'", "Windows forbids")]

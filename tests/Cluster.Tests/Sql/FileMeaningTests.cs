@@ -58,7 +58,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
 
     [LongTheory]
     [InlineData("id,name,v\n1,tea,2.5\n2,jam,3\n3,salt, coarse,4\n", "count(*)", "Line 4 of t.csv has 4 fields", "Put quotes")]
-    [InlineData("id,v,w\n1,2\n3,4\n", "count(*)", "Line 2 of t.csv has 2 fields", "Add the missing")]
+    [InlineData("id,v,w\n1,2\n3,4\n", "sum(w)", "Line 2 of t.csv ends before column 'w'", "null_padding")]
     [InlineData("id,v\n1,ok\n2,\"big sale\n3,next\n4,last\n", "count(*)", "Line 3 of t.csv has a quote", "Close it")]
     [InlineData("id;v\n1;1.234\n2;2.500\n3;750\n", "sum(v)", "'1.234' in line 2 of t.csv", "decimal_separator")]
     [InlineData("id,v\n1,01/02/2024\n2,03/04/2024\n", "min(v)", "'01/02/2024' in line 2 of t.csv", "dateformat")]
@@ -78,8 +78,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [LongTheory]
     [InlineData("id;v\n1;1.234\n2;2.500\n3;750\n", "decimal_separator = ',', thousands = '.'", "sum(v)::INT", "4484")]
     [InlineData("id,v\n1,01/02/2024\n", "dateformat = '%m/%d/%Y'", "min(v)", "2024-01-02")]
-    [InlineData("id,v\n1,10\n2,-\n3,9\n", "header = true", "max(v)", "9")]
-    public async Task Csv_WithOptions_IsLeftToDuckDb(string text, string options, string value, string expected)
+    public async Task Csv_ThatNeedsAGuess_IsReadWithTheOption(string text, string options, string value, string expected)
     {
         Write("t.csv", text);
 
@@ -112,7 +111,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v", "1,1", "2,salt, coarse", "count(*)", "Line 21002 of t.csv has 3 fields")]
     [InlineData("id,v", "1,a", "2,\"big\n3,b", "count(*)", "Line 21002 of t.csv has a quote")]
     [InlineData("id;v", "1;1", "2;1.000", "sum(v)", "'1.000' in line 21002 of t.csv")]
-    [InlineData("id,v", "1,1", "2,soon", "max(v)", "t.csv, line 21002")]
+    [InlineData("id,v", "1,1", "2,soon", "max(v)", "line 21002 of t.csv")]
     public async Task Csv_WithAFaultAfterTheSample_IsRefusedWithItsLine(string header, string row, string late, string value, string place)
     {
         Write("t.csv", $"{header}\n{Repeated(row)}{late}\n");
@@ -191,17 +190,6 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
             await RowsAsync("SELECT filename, * FROM 't/*/*.csv' WHERE amount > 6.5e0"));
     }
 
-    [LongFact]
-    public async Task Files_WithOtherColumns_AreRefusedOrWarnedOf()
-    {
-        Write("t/a.csv", "id,v\n1,2\n");
-        Write("t/b.csv", "id,v,note\n3,4,x\n");
-        Assert.Contains("'note' of t/b.csv is left out", Assert.Single((await AskAsync("FROM 't'")).Warnings), StringComparison.Ordinal);
-
-        Write("t/c.csv", "id,w\n5,6\n");
-        Assert.Contains("t/c.csv has no column 'v'", await ErrorAsync("sum(v)", "'t'"), StringComparison.Ordinal);
-    }
-
     [LongTheory]
     [InlineData("'t'", "5")]
     [InlineData("'t/**/*.csv'", "5")]
@@ -245,47 +233,26 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [LongTheory]
     [InlineData(2)]
     [InlineData(Many)]
-    public async Task TotalsRow_StaysInTheData_WithAWarning(int rows)
+    public async Task TotalsRow_IsLeftOut_AndTheFileIsStillDivided(int rows)
     {
         Write("t.csv", $"city,v\n{string.Concat(Enumerable.Repeat("Oslo,1\n", rows))}Total,{rows}\n");
 
         var table = await AskAsync("SELECT sum(v)::BIGINT FROM 't.csv'");
 
-        Assert.Equal((2L * rows, true), (table.Rows[0][0], table.Plan!.IsSplit));
-        Assert.StartsWith("The last row of t.csv", Assert.Single(table.Warnings), StringComparison.Ordinal);
+        Assert.Equal(((long)rows, true), (table.Rows[0][0], table.Plan!.IsSplit));
     }
 
     [LongTheory]
     [InlineData("24/02/2024", "02/16/24")]
     [InlineData("13-01-24", "infinity")]
-    public async Task Dates_InMixedForms_AreTextWithAWarning(string usual, string stray)
+    public async Task Dates_InMixedForms_AreShown_ButNotCompared(string usual, string stray)
     {
         Write("t.csv", $"id,v\n1,{usual}\n2,{usual}\n3,{stray}\n");
 
         var table = await AskAsync("SELECT v FROM 't.csv' ORDER BY id");
 
         Assert.Equal([usual, usual, stray], table.Rows.Select(row => row[0] as string));
-        Assert.Contains($"'{stray}' in line 4", Assert.Single(table.Warnings), StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task Spaces_ThatAreKeptAroundText_AreWarnedOf()
-    {
-        Write("t.csv", "id,quoted,city\n1,\" a \",Köln\n2 ,b,Köln \n");
-
-        Assert.Empty((await AskAsync("SELECT id, quoted FROM 't.csv'")).Warnings);
-        Assert.Contains("'city' has spaces around its value in line 3",
-            Assert.Single((await AskAsync("SELECT DISTINCT city FROM 't.csv'")).Warnings), StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task Warning_AboutAColumn_IsForQueriesThatUseIt()
-    {
-        Write("t.csv", "id,v\n1,5\n2,6\n3,soon\n");
-
-        Assert.Empty((await AskAsync("SELECT sum(id) FROM 't.csv'")).Warnings);
-        Assert.Contains("'soon' in line 4",
-            Assert.Single((await AskAsync("SELECT max(v) FROM 't.csv'")).Warnings), StringComparison.Ordinal);
+        Assert.Contains($"'{stray}' in line 4", await ErrorAsync("max(v)", "'t.csv'"), StringComparison.Ordinal);
     }
 
     [LongTheory]

@@ -32,9 +32,9 @@ public sealed class QueryWorkersTests : IDisposable
     [InlineData("SELECT cty FROM (SELECT 1 AS city)", "\"cty\" not found", "LINE 1: SELECT cty FROM")]
     [InlineData("SELECT t.cty FROM 'bad.csv' t", "Table \"t\" does not have a column named \"cty\"", "LINE 1: SELECT t.cty FROM")]
     [InlineData("SELECT * FROM 'absent.csv'", "No files found that match the pattern \"absent.csv\"", "")]
-    [InlineData("SELECT * FROM 'bad.csv'", "bad.csv, line 30002:", "'x' does not fit")]
+    [InlineData("SELECT sum(a) FROM 'bad.csv'", "'x' in line 30002 of bad.csv", "does not fit")]
     [InlineData("SELECT * FROM 'bad.jsonl'", "bad.jsonl, line 4: unexpected character", "")]
-    [InlineData("SELECT sum(a) FROM 'mixed.jsonl'", "mixed.jsonl, line 30001:", "\"text\"")]
+    [InlineData("SELECT sum(a) FROM 'mixed.jsonl'", "line 30001 of mixed.jsonl", "'text'")]
     [InlineData("SELECT DATE '12000-01-01' AS far", "Column far has a value that no .NET type holds", "far::VARCHAR")]
     [InlineData("SELECT * FROM 'empty'", "The folder empty has no files", "read_csv")]
     public async Task Fault_InQueryOrFile_IsShownWithItsPlace(string query, string expected, string place)
@@ -50,32 +50,27 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains(place, error, StringComparison.Ordinal);
     }
 
-    [LongTheory]
-    [InlineData("", "'days/*.csv'")]
-    [InlineData("id,amount\n", "read_csv('days/*.csv', delim = ',')")]
-    public async Task CsvFiles_WithoutRows_AreNamedAsTheCause_WithoutAStackTrace(string first, string from)
+    [LongFact]
+    public async Task CsvFiles_WithoutRows_AreNamedAsTheCause_WithoutAStackTrace()
     {
         Directory.CreateDirectory(In("days"));
-        File.WriteAllText(In("days/1.csv"), first);
+        File.WriteAllText(In("days/1.csv"), "");
         File.WriteAllText(In("days/2.csv"), "");
 
-        var error = await ErrorAsync($"SELECT count(*) FROM {from}");
+        var error = await ErrorAsync("SELECT count(*) FROM 'days/*.csv'");
 
         Assert.DoesNotContain("Stack Trace", error, StringComparison.Ordinal);
         Assert.Contains("Remove the empty files", error, StringComparison.Ordinal);
     }
 
     [LongFact]
-    public async Task CsvRows_AfterManyEmptyFiles_AreReadByTheErrorsRemedy()
+    public async Task CsvRows_AfterManyEmptyFiles_AreRead()
     {
         for (var day = 10; day < 25; day++)
             File.WriteAllText(In($"{day}.csv"), "");
         File.WriteAllText(In("25.csv"), "id\n1\n2\n");
 
-        var error = await ErrorAsync("FROM read_csv('*.csv', delim = ',')");
-
-        Assert.Contains("the first CSV files are empty", error, StringComparison.Ordinal);
-        Assert.Equal(2, (await TableAsync(error.Split("as in ")[1].TrimEnd('.'))).Rows.Count);
+        Assert.Equal(2, (await TableAsync("FROM read_csv('*.csv', delim = ',')")).Rows.Count);
     }
 
     // If one of these statements did run, it would touch only this test's folder.

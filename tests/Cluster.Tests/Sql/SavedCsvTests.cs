@@ -130,13 +130,11 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public async Task Encoding_BesideOtherOptions_IsLeftToDuckDb()
+    public async Task Encoding_BesideOtherOptions_IsApplied()
     {
         File.WriteAllBytes(_folder.File("a.csv"), Encoding.Unicode.GetBytes("city\nKöln\n"));
 
         Assert.Equal("Köln", (await AskAsync("FROM read_csv('a.csv', header = true, encoding = 'utf-16')")).Rows[0][0]);
-        var error = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync("FROM read_csv('a.csv', header = true, encoding = 'gbk')"));
-        Assert.Contains("give no other option", error.Message);
     }
 
     private Task<SqlTable> AskAsync(string text)

@@ -72,13 +72,14 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     [Fact]
     public async Task Warning_GoesToStandardError_AlsoBesideJson()
     {
-        using var folder = new TemporaryFolder();
-        var file = folder.Write("sales.csv", "city,amount\nOslo,1\nRome,2\nTotal,3\n");
+        // Release 0.4.0 stored the views of PostgreSQL clients in this form.
+        await RunAsync("sql", "CREATE VIEW outdated AS SELECT * FROM (SELECT CAST(3 AS INT) AS _t0) _q(\"n\")");
 
-        var run = await RunAsync("sql", $"SELECT count(*) AS n FROM '{file}'", "--json");
+        var run = await RunAsync("sql", "FROM outdated", "--json");
+        await RunAsync("sql", "DROP VIEW outdated");
 
         Assert.Equal(3, run.Document[0].GetProperty("n").GetInt32());
-        Assert.StartsWith($"Warning: The last row of {file} (line 4)", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Warning: The view outdated is from an earlier release", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -69,7 +69,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
             Files = [.. group.Files.Where(file => names.Count == 0 || names.Contains(file) != IsRest)],
             Where = HasRows
                 ? string.Create(CultureInfo.InvariantCulture, $"file_row_number BETWEEN {FromRow ?? 0} AND {(ToRow ?? long.MaxValue) - 1}")
-                : null,
+                : group.Where,
         });
         return this with { Slice = new FileSlice([.. own.Where(group => group.Files.Count > 0)]) };
     }

@@ -165,11 +165,13 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     }
 
     [LongFact]
-    public async Task Warning_NamesTheStorePath()
+    public async Task Doubt_NamesTheStorePath()
     {
-        Write("a.csv", "city,n\nOslo,1\nRome,2\nTotal,3\n");
+        Write("a.csv", "city,n\nOslo,1\nRome,2\nBonn,soon\n");
 
-        Assert.Contains($"{Root}/a.csv", Assert.Single((await AskAsync($"FROM '{Root}/*.csv'")).Warnings), StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync($"SELECT max(n) FROM '{Root}/*.csv'"));
+
+        Assert.Contains($"line 4 of {Root}/a.csv", failure.Message, StringComparison.Ordinal);
     }
 
     [LongTheory]

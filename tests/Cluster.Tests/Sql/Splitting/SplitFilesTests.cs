@@ -15,7 +15,7 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
 
     [LongTheory]
     [InlineData("SELECT sum(amount) FROM 'order/*.csv'", "1100", Divided)]
-    [InlineData("SELECT sum(amount) FROM read_csv('order/*.csv', header = true)", "1100", "one by one")]
+    [InlineData("SELECT sum(amount) FROM read_csv('order/*.csv', header = true)", "1100", Divided)]
     [InlineData("SELECT count(*) FROM 'line-ends/*.csv'", "2", Divided)]
     [InlineData("SELECT year, count(*) FROM 'year=2024/a.jsonl' GROUP BY 1", "2024 4", Divided)]
     [InlineData("SELECT year, count(*) FROM 'year=2024/a.csv' GROUP BY 1", "2024 4", Divided)]
