@@ -161,7 +161,7 @@ internal static partial class CsvTable
         reading = markers.Count > 0 ? reading.Without(markers, table) : reading;
         return file.Saved.Spaces.ElementAtOrDefault(index) switch
         {
-            Padding.Ignored | Padding.InQuotes when file.Saved.Rows < TableReadings.SampleRows => null,
+            Padding.Both when file.Saved.Rows < TableReadings.SampleRows => null,
             var spaces when spaces.HasFlag(Padding.Ignored) => reading.Trimmed(table),
             Padding.None when isText && file.IsSampled => reading.WithoutSpaces(table),
             _ => reading,

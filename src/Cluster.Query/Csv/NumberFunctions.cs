@@ -97,7 +97,7 @@ internal static unsafe class NumberFunctions
     private static bool IsValid(ulong* validity, int row) => validity is null || ((validity[row >> 6] >> row) & 1) != 0;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ReadOnlySpan<byte> Bytes(DuckDBString* text) => new(text->Data, text->Length);
+    private static ReadOnlySpan<byte> Bytes(DuckDBString* text) => new(text->Data, *(int*)text);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool MayBeCode(ReadOnlySpan<byte> field) => field is [(byte)'0', >= (byte)'0', ..] or [(byte)'+', ..];

@@ -29,6 +29,7 @@ internal sealed class SavedCsv
         None = 0,
         Ignored = 1,
         InQuotes = 2,
+        Both = Ignored | InQuotes,
     }
 
     public string Path { get; }
@@ -99,7 +100,7 @@ internal sealed class SavedCsv
             IsWorkbook = isWorkbook,
             IsUntidy = isWorkbook,
         };
-        file.InspectPreamble(sample[..(int)start.Offset]);
+        file.InspectPreamble(sample[..(int)start.Offset], skip);
         file.InspectRows(sample[(int)start.Offset..], isWhole || isWorkbook);
         return file;
 
@@ -162,11 +163,12 @@ internal sealed class SavedCsv
             row.ThrowIfRagged(width);
     }
 
-    private void InspectPreamble(byte[] preamble)
+    private void InspectPreamble(byte[] preamble, int skip)
     {
         var width = Dialect.Names.Length;
         var header = new CsvTokenizer(new MemoryStream(preamble), Dialect.Separator, syntax: Dialect.Syntax) { IsLenient = true };
         var start = 0L;
+        TitleLines = skip;
         while (header.Read())
         {
             (TitleLines, start) = ((int)header.Line - 1, header.Start);
@@ -175,7 +177,7 @@ internal sealed class SavedCsv
 
         IsUntidy |= Dialect.HasHeader
             ? width > 1 && preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
-            : preamble.Length > 0;
+            : _firstLine != skip + 1;
     }
 
     private void InspectRows(byte[] sample, bool isWhole)

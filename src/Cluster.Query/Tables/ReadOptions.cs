@@ -51,7 +51,7 @@ internal sealed class ReadOptions
 
     /// <summary>The formats of dates and timestamps, for <c>strptime</c>.</summary>
     public IEnumerable<(string Type, string Format)> DateFormats =>
-        from option in new[] { (Type: ColumnReading.Timestamp, Format: Text("timestampformat")), ("DATE", Text("dateformat")) }
+        from option in new[] { (Type: ColumnReading.Timestamp, Format: Text("timestampformat")), (Type: "DATE", Format: Text("dateformat")) }
         where option.Format?.Contains('%', StringComparison.Ordinal) == true
         select (option.Type, option.Format!);
 
@@ -61,10 +61,10 @@ internal sealed class ReadOptions
         Text("decimal_separator") is { } sign ? sign == "," : Text("thousands") switch { "." => true, "," => false, _ => null },
         Flag("header"))
     {
-        DayFirst = DateFormats.Select(option => option.Format.Replace("%-", "%", StringComparison.Ordinal)[..2] switch
+        DayFirst = DateFormats.Select(option => option.Format.Replace("%-", "%", StringComparison.Ordinal) switch
         {
-            "%d" => true,
-            "%m" => false,
+            ['%', 'd', ..] => true,
+            ['%', 'm', ..] => false,
             _ => (bool?)null,
         }).LastOrDefault(),
         Quoting = Text("quote") switch { "" => false, "\"" => true, _ => null },
