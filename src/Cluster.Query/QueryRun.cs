@@ -88,9 +88,9 @@ internal static class QueryRun
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
             TextFiles.CheckCalls(database, uses.Sources.Where(source => tables.SourceOf(source) is null), parameters, request.Threads);
-            DoubtfulWork.Refuse(database, request, query, uses, tables, parameters);
             outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
             targets = new TargetTypes(database, tables, written, parameters);
+            DoubtfulWork.Refuse(request, query, uses, tables, targets, parameters);
             typed = targets.Choose(request, query, uses);
         }
         while (tables.InspectsMoreForTypes() || (outdated is not null && tables.InspectsAll()));

@@ -64,7 +64,7 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
 
         string[] said =
         [
-            await SaidAsync(async () => (await QueryAsync($"FROM '{path}'")).Warnings),
+            await SaidAsync(async () => (await QueryAsync($"FROM '{path}' ORDER BY ALL")).Warnings),
             await SaidAsync(async () => (await cluster.Client.Data.ReadCsv<Sale>(path).WriteJsonAsync(output.File("out"), Token)).Warnings),
             await SaidAsync(async () => [$"{(await cluster.Client.Learning.ReadAsync(path, null, Token)).Schema}"]),
         ];

@@ -14,8 +14,7 @@ internal static class DoubtfulWork
 
     /// <exception cref="QueryException">The query computes with a doubtful column, or stores it as anything but text.</exception>
     public static void Refuse(
-        DuckDBConnection database, WorkerRequest request, CheckedQuery query, TableUses uses, QueryTables tables,
-        List<DuckDBParameter> parameters)
+        WorkerRequest request, CheckedQuery query, TableUses uses, QueryTables tables, TargetTypes types, List<DuckDBParameter> parameters)
     {
         var doubtful = tables.Sources.Where(source => source.Reading.Doubts.Count > 0).ToList();
         if (request.IsTree || query.Tree is null || (doubtful.Count == 0 && tables.EmptyFile is null))
@@ -51,16 +50,15 @@ internal static class DoubtfulWork
                 ? targets.Find(target => SqlText.IsSameName(target.Name, name))
                 : targets.ElementAtOrDefault(index))?.ValueType;
 
-        IEnumerable<FileColumn>? ColumnsOf(JsonObject node)
+        List<FileColumn>? ColumnsOf(JsonObject node)
         {
-            if (tables.SourceOf(node) is not { } source)
-            {
-                return CatalogTables.Find(Text(node, "table_name") ?? "")?.Columns
-                    .Select(column => new FileColumn(column.Name, new SqlType(column.Type), isInferred: false));
-            }
+            var key = tables.SourceOf(node)?.Files.Key;
+            var columns = found.GetValueOrDefault(key ?? "")
+                ?? types.Describe(node)?.Select(column => new FileColumn(column.Name, new SqlType(column.Type), key is not null)).ToList();
+            if (key is not null && columns is not null)
+                found[key] = columns;
 
-            return found[source.Files.Key] = found.GetValueOrDefault(source.Files.Key) ?? [.. ResultColumns
-                .Of(database, source.Reading.Query(false), []).Select(column => new FileColumn(column.Name, new SqlType(column.Type)))];
+            return columns;
         }
     }
 }

@@ -109,13 +109,16 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             return known.Columns;
 
         var rows = source?.Reading.Query(false) ?? $"FROM {Written(text, node)}";
-        var described = CatalogTables.Find(Text(node, "table_name") ?? "")?.Columns ?? Describe(rows);
-        var columns = described?.Select(column => new FileColumn(column.Name, new SqlType(column.Type), IsTextFile(node))).ToList();
+        var columns = Describe(node)?.Select(column => new FileColumn(column.Name, new SqlType(column.Type), IsTextFile(node))).ToList();
         if (columns is not null && IsTextFile(node))
             _found[key] = new Table(node, source, rows, columns);
 
         return columns;
     }
+
+    /// <summary>The columns of any table in the query; null if they are unknown.</summary>
+    public IReadOnlyList<ResultColumn>? Describe(JsonObject node) => CatalogTables.Find(Text(node, "table_name") ?? "")?.Columns
+        ?? Describe(tables.SourceOf(node)?.Reading.Query(false) ?? $"FROM {Written(text, node)}");
 
     private IReadOnlyList<ResultColumn>? Describe(string rows)
     {

@@ -163,16 +163,18 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         var path = _folder.File(named.Length == 1 ? $"in/{named[0][0]}" : "in");
         return Task.WhenAll(
         [
-            AnswerAsync("SQL", QueryAsync(path)),
+            AnswerAsync("SQL", QueryAsync<T>(path)),
             AnswerAsync("pipeline", RunPipelineAsync<T>(path)),
             AnswerAsync("training", LoadAsync<T>(path)),
             .. withStream ? [StreamAsync<T>(path, rows > 0 ? rows : files[0].Count('\n') - 1)] : Array.Empty<Task<Answer>>(),
         ]);
     }
 
-    private async Task<(string, IReadOnlyList<string>)> QueryAsync(string path)
+    private async Task<(string, IReadOnlyList<string>)> QueryAsync<T>(string path)
     {
-        var table = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT v FROM '{path}' ORDER BY id"), Token);
+        // Sorting by a column is work that needs its meaning.
+        var order = typeof(T) == typeof(TextRow) ? "id" : "id, v";
+        var table = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT v FROM '{path}' ORDER BY {order}"), Token);
         return (Show(table.Rows.Select(row => row[0])), table.Warnings);
     }
 

@@ -87,6 +87,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData(Stray, "FROM '@' ORDER BY item DESC LIMIT 1", "rod,pending")]
     [InlineData(Stray, "SELECT item FROM (FROM '@') WHERE qty = 'pending' OR qty IS NULL OR length(qty) > 5", "rod")]
     [InlineData(Stray, "SELECT max(TRY_CAST(qty AS DOUBLE)), max(qty::VARCHAR), count(qty), max(item) FROM '@'", "100,pending,4,rod")]
+    [InlineData(Stray, "FROM '@', range(1) WHERE item = 'rod'", "rod,pending,0")]
     [InlineData(Stray, "SELECT count(*) FROM (DESCRIBE '@')", "2")]
     [InlineData("id,v\n1,1…\n2,soon\n", "FROM '@' WHERE id = 2", "2,soon")]
     [InlineData("id,a,b\n1,2,3\n2,4\n", "SELECT *, sum(a) OVER () FROM '@' ORDER BY id", "1,2,3,6; 2,4,NULL,6")]

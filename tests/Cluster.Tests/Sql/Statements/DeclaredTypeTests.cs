@@ -60,7 +60,7 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     [LongFact]
     public async Task TextKey_ThatCannotBeReadAsText_StopsAChange_AndWarnsInAQuery()
     {
-        const string Source = "read_csv('@', types = {n: 'INT'}) s";
+        const string Source = "read_csv('@', types = {n: 'INT'}, ignore_errors = true) s";
         await PrepareAsync(Versions.Replace("A-1", "2", StringComparison.Ordinal), "fix.csv", Fix);
 
         await cluster.FailsAsync(Expand($"DELETE FROM # t USING {Source} WHERE t.version = s.version"), "compared with a table's text");

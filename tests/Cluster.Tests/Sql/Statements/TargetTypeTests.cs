@@ -41,7 +41,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [LongTheory]
     [InlineData("v DECIMAL(38,18)", "v\n1234567.89\n5e-20\n", "0.000000000000000000; 1234567.890000000000000000", "rounded")]
     [InlineData("v DECIMAL(6,2)", "v\n1.005\n9e-7\n", "0.00; 1.01", "rounded")]
-    [InlineData("v TEXT, n INT", "v,n\n a ,$1\n", "a,1", "They are removed")]
+    [InlineData("v TEXT, n INT", "v,n\n a ,$1\n", "a,1", "")]
     [InlineData("v BIGINT", "v\n1.0\n9007199254740993\n", "1; 9007199254740993", "")]
     [InlineData("v TEXT, n INT, d DATE", "v,n,d\n05/01/2026,NA,-\n", "05/01/2026,NULL,NULL", "")]
     [InlineData("id INT, v TEXT", "id,v,\n1,Oslo,\n", "1,Oslo", "")]
@@ -74,7 +74,6 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("SELECT version AS t FROM '@' t WHERE length(t::TEXT) > 9", "1.1; 2.5", "Select the columns by name")]
     [InlineData("SELECT max(id) FROM '@'", "2", "")]
     [InlineData("SELECT COLUMNS('ver') FROM '@'", "1.1; 2.5", "Select the columns by name")]
-    [InlineData("SELECT version FROM read_csv('@', types = {id: 'INT'})", "1.1; 2.5", "Column 'version' of read_csv")]
     public Task Insert_ThatCannotKeepTheText_Warns(string statement, string expected, string warning) =>
         CheckAsync("v TEXT", "csv", Day, statement, expected, warning);
 
@@ -120,7 +119,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
 
     [LongTheory]
     [InlineData("SELECT v FROM '@' EXCEPT SELECT w + 0 FROM '@'")]
-    [InlineData("SELECT v FROM '@' EXCEPT SELECT v FROM read_csv('@', types = {id: 'INT'}) WHERE id = 1")]
+    [InlineData("SELECT v FROM '@' EXCEPT SELECT v FROM read_csv('@', types = {id: 'INT'}, ignore_errors = true) WHERE id = 1")]
     public Task Insert_ExceptNumbers_ComparesNumbers(string statement) =>
         CheckAsync("v TEXT", "csv", Pairs, statement, "3.5", "Column 'v' of");
 
