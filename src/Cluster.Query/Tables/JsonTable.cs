@@ -44,11 +44,11 @@ internal static partial class JsonTable
         var isSampled = !isWhole && (records >= TableReadings.SampleRows || files.Count > SampleFiles);
         var forms = ColumnForm.Decide(surveys, (byte)',', decimalComma: false, dayFirst: null);
         var objects = new FileGroup(files, "read_json_objects", layout);
-        var losesDigits = forms.Any(form => form.Digits is not null);
-        if (losesDigits && isSampled)
+        var mayLoseDigits = forms.Zip(surveys).Any(leaf => leaf.First.Digits is not null || MayBeRounded(leaf.Second));
+        if (mayLoseDigits && isSampled)
             return Read(database, table, isWhole: true);
 
-        if (losesDigits)
+        if (mayLoseDigits)
         {
             var written = $"({JsonText.Reading(objects, Columns(TextIfConverted), partitions).Query(false)})";
             surveys = Survey(database, written, [.. leaves.Select(leaf => leaf.Values)], isWhole: true, out _);
@@ -67,7 +67,7 @@ internal static partial class JsonTable
             }),
             partitions);
         var example = columns.Zip(types, (column, type) => $"{JsonSerializer.Serialize(column.Name)}: {type.Example(Example)}");
-        var reading = typed.Count > 0 || losesDigits
+        var reading = typed.Count > 0 || forms.Any(form => form.Digits is not null)
             ? JsonText.Reading(objects with { Select = select }, Columns(leaf => Of(leaf).ReadAs), partitions)
             : new TableReading([new FileGroup(files, "read_json", Options(leaf => Of(leaf).ReadAs), select)])
             {
@@ -110,6 +110,10 @@ internal static partial class JsonTable
         var query = $"SELECT least({string.Join(", ", counts)}) FROM (FROM {rows} LIMIT {TableReadings.SampleRows})";
         return columns is not [{ Name: "json" }] && (counts.Count == 0 || Database.Rows(database, query, row => row.GetInt64(0))[0] > 0);
     }
+
+    /// <summary>DuckDB prints a large double with an exponent, however the file writes it.</summary>
+    private static bool MayBeRounded(ColumnSurvey survey) =>
+        survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) && survey.FractionDigits >= FileColumn.DoubleDigits;
 
     private static bool IsConverted(SqlType leaf) =>
         leaf.Text is "BIGINT" or "UBIGINT" or "HUGEINT" or "DOUBLE" or "DATE" or ColumnReading.Timestamp or "JSON";

@@ -51,7 +51,8 @@ internal sealed class ReadOptions
 
     /// <summary>The formats of dates and timestamps, for <c>strptime</c>.</summary>
     public IEnumerable<(string Type, string Format)> DateFormats =>
-        from option in new[] { (Type: ColumnReading.Timestamp, Format: Text("timestampformat")), (Type: "DATE", Format: Text("dateformat")) }
+        from option in new (string Type, string? Format)[]
+            { (ColumnReading.Timestamp, Text("timestampformat")), ("DATE", Text("dateformat")) }
         where option.Format?.Contains('%', StringComparison.Ordinal) == true
         select (option.Type, option.Format!);
 

@@ -65,7 +65,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("v\n12345678901234567.89\n0.01\n", "sum(v)::VARCHAR", "12345678901234567.90")]
     [InlineData("v\n0.5…\n12345678901234567.89\n", "max(v)", "12345678901234567.89")]
     [InlineData("v\n0.5…\n0.30000000000000004\n1e-5\n\n", "typeof(max(v)), count(v)", "DOUBLE,21002")]
-    [InlineData("v\n9007199254740993\n1.5\n", "max(v)", "9007199254740993.0")]
+    [InlineData("v\n9007199254740993\n1.5\n", "max(v)::VARCHAR", "9007199254740993.0")]
     [InlineData("v\n2026-01-01 10:00:00.1234567\n2026-01-01 10:00:00.1234561\n", "count(DISTINCT v)", "2")]
     [InlineData("v\n2026-01-01 10:00:00…\n2026-01-01 10:00:00.0000001\n", "count(DISTINCT v)", "2")]
     [InlineData("id,v\n1,10:00:00 PM\n2,11:00 AM\n", "max(v)::VARCHAR", "22:00:00")]
@@ -77,7 +77,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("{\"v\":9}\n{\"v\":\"100\"}\n{\"v\":\"NA\"}\n", "max(v)", "100")]
     [InlineData("{\"v\":null}…\n{\"v\":9}\n{\"v\":100}\n", "max(v)", "100")]
     [InlineData("{\"v\":0.5}…\n{\"v\":12345678901234567.89}\n", "max(v)", "12345678901234567.89")]
-    [InlineData(LateKey, "max(o)::VARCHAR LIKE '%2}', max(id)", "True,1")]
+    [InlineData(LateKey, "(max(o) FILTER (id = 1))::VARCHAR", "{'a': 1, 'b': 2}")]
     [InlineData(LateKey, "max(k)", "3")]
     [InlineData(LateKey, "max(o.b)", "2")]
     public async Task File_IsReadAsAPersonReadsIt(string text, string values, string expected) =>
