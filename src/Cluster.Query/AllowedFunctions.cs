@@ -26,7 +26,10 @@ internal static class AllowedFunctions
 
     /// <summary>Scalar functions with lasting effects. Making a plan binds a statement, and some statements act when bound.</summary>
     private static readonly HashSet<string> Changing =
-        new(StringComparer.OrdinalIgnoreCase) { "json_serialize_plan", "write_log", "nextval", PackedWriter.Function };
+        new(StringComparer.OrdinalIgnoreCase)
+        {
+            "json_serialize_plan", "write_log", "nextval", PackedWriter.Function, ComparisonProbe.Function,
+        };
 
     /// <exception cref="QueryException">A query may not have this function in its FROM.</exception>
     public static void CheckTable(string name)

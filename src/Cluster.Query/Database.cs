@@ -125,6 +125,8 @@ internal sealed class Database : IDisposable
         PostgresNumbers.Register(connection);
         DeletionFilter.Register(connection);
         NumberFunctions.Register(connection);
+        ComparisonCheck.Register(connection);
+        TimeCast.Register(connection);
         return connection;
     }
 }

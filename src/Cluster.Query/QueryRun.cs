@@ -61,7 +61,7 @@ internal static class QueryRun
 
     private static WorkerFrame Answer(DuckDBConnection database, WorkerRequest request, StoredRows stored, QueryTables tables)
     {
-        var text = request.IsTree ? ParseTree.ToText(database, request.Text) : request.Text;
+        var text = request.IsTree ? ParseTree.ToText(database, request.Text) : Statement.Limited(request.Text);
         var query = Statement.Check(database, text);
         var parameters = Parameters(request.Parameters)
             .Where(parameter => request is { IsTree: false, Inputs: null } || query.Parameters.Contains(parameter.ParameterName))
@@ -117,6 +117,10 @@ internal static class QueryRun
         if (outdated is not null)
             throw new QueryException(outdated);
 
+        // The silo that split a query has checked it.
+        if (!request.IsTree)
+            ComparisonCheck.Run(database, text, query, parameters, column => targets.IsEmpty(uses, column));
+
         if (request.AnalyseFrom < long.MaxValue)
             CatalogTables.Create(database, query.Tables, columns: null);
 
@@ -144,7 +148,7 @@ internal static class QueryRun
             tables.UseCopies(database);
 
         ResultColumns.Check(database, text, parameters, request.Types);
-        text = AsOfJoins.Guard(database, text, tables.Warn);
+        text = AsOfJoins.Guard(database, text);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));
         if (request.StoreAs.Count > 0)

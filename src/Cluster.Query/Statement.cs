@@ -9,13 +9,7 @@ namespace Cluster.Query;
 /// <summary>Uses DuckDB's parser to verify, before anything runs, that SQL text is a single read-only query.</summary>
 internal static partial class Statement
 {
-    private const int MaxKnown = 128;
-    private const int MaxCachedLength = 8 << 10;
-
-    /// <summary>
-    /// Caches checked queries. Programs repeat a query with different parameters, and parsing takes a fifth as long as a small query.
-    /// </summary>
-    private static readonly Dictionary<string, CheckedQuery> Known = new(StringComparer.Ordinal);
+    private static readonly TextCache<CheckedQuery> Known = new();
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = QueryTree.MaxDepth };
 
@@ -23,16 +17,11 @@ internal static partial class Statement
     /// <param name="database">Any connection.</param>
     /// <param name="text">The query.</param>
     /// <exception cref="QueryException">The text is not exactly one valid query.</exception>
-    public static CheckedQuery Check(DuckDBConnection database, string text)
-    {
-        if (text.Length > MaxCachedLength)
-            return Parse(database, text);
+    public static CheckedQuery Check(DuckDBConnection database, string text) => Known.Get(text, () => Parse(database, text));
 
-        if (Known.Count == MaxKnown)
-            Known.Clear();
-
-        return Known.TryGetValue(text, out var known) ? known : Known[text] = Parse(database, text);
-    }
+    /// <summary>Returns a text that a user wrote, unless it exceeds a limit. The queries that Cluster derives from it may.</summary>
+    /// <exception cref="QueryException">The text is too large.</exception>
+    public static string Limited(string text) => StatementLimits.Refusal(text) is { } refusal ? throw new QueryException(refusal) : text;
 
     private static CheckedQuery Parse(DuckDBConnection database, string text)
     {
@@ -125,7 +114,7 @@ internal static partial class Statement
         return call.GetProperty("children").EnumerateArray().ToList() is [var argument]
             && argument.GetProperty("class").ValueEquals("CONSTANT")
             && argument.GetProperty("value").TryGetProperty("value", out var text) && text.ValueKind == JsonValueKind.String
-            ? Parse(database, text.GetString()!)
+            ? Parse(database, Limited(text.GetString()!))
             : throw new QueryException("query(...) takes one text in quotes here: only queries are answered, and a computed text cannot be "
                 + "checked beforehand. Send the text itself as the query.");
     }

@@ -237,7 +237,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private Task<List<Parameter>> TypeAsync(Statement statement, List<Parameter> values, CancellationToken stop) =>
         UntypedParameters.ResolveAsync(
             statement, [.. values.Select((value, i) => value.Type is null ? Parameter.Of(i, statement.Types[i], value.Text) : value)],
-            Writes(statement) ? null : (probe, given) => ColumnsAsync(probe, given, stop));
+            Writes(statement), (probe, given) => ColumnsAsync(probe, given, stop));
 
     private async Task<IReadOnlyList<PgColumn>> ColumnsAsync(Statement statement, List<Parameter> values, CancellationToken stop)
     {

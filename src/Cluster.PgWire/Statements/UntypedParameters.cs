@@ -15,9 +15,10 @@ internal static partial class UntypedParameters
     /// <summary>Returns the parameters, each converted to the form that its context requires.</summary>
     /// <param name="statement">The statement.</param>
     /// <param name="values">Its parameters.</param>
-    /// <param name="describe">Returns the columns of a query; null if the statement cannot be described.</param>
+    /// <param name="writes">Whether the statement writes, so that it cannot be described.</param>
+    /// <param name="describe">Returns the columns of a query.</param>
     public static async Task<List<Parameter>> ResolveAsync(
-        Statement statement, List<Parameter> values, Func<Statement, List<Parameter>, Task<IReadOnlyList<PgColumn>>>? describe)
+        Statement statement, List<Parameter> values, bool writes, Func<Statement, List<Parameter>, Task<IReadOnlyList<PgColumn>>> describe)
     {
         var tokens = values.Exists(IsDoubtful) ? Tokens.Of(statement.Text).ToList() : [];
         var uses = Uses(tokens).GroupBy(use => Statement.IndexOf(tokens[use.At], values.Count))
@@ -31,15 +32,18 @@ internal static partial class UntypedParameters
             if (MisreadTime().IsMatch(text))
                 throw Unclear(index, text);
 
-            // A whole value of INSERT ... VALUES takes the type of its column.
+            // A whole value of INSERT ... VALUES takes the type of its column. A TIMESTAMP would apply JDBC's offset.
+            var time = TimeWithOffset().Match(text);
             if (insertsValues && parameter.All(use =>
                 (tokens.At(use.Open - 1), tokens.At(use.At - 1), tokens.At(use.At + 1)) is ("values" or ",", "(" or ",", ")" or ",")))
             {
+                if (time.Groups["time"].Success && await FillsLocalTimeAsync(statement, tokens, parameter.First(), describe))
+                    resolved[index] = Parameter.Of(index, null, text[..time.Groups["offset"].Index]);
+
                 continue;
             }
 
-            var time = TimeWithOffset().Match(text);
-            if (describe is null || uses.Count > MaxProbes || WithStrictComparisons(statement.Text, tokens, parameter) is not { } strict)
+            if (writes || uses.Count > MaxProbes || WithStrictComparisons(statement.Text, tokens, parameter) is not { } strict)
             {
                 // DuckDB reads a date with an offset correctly, or not at all.
                 resolved[index] = time.Success && !time.Groups["time"].Success ? values[index] : throw Unclear(index, text);
@@ -59,6 +63,23 @@ internal static partial class UntypedParameters
 
     private static bool IsDoubtful(Parameter value) => value is { Type: null, Text: { } text }
         && (Fraction().IsMatch(text) || TimeWithOffset().IsMatch(text) || MisreadTime().IsMatch(text));
+
+    /// <summary>Whether a value of <c>INSERT ... VALUES</c> is for a column of the type TIMESTAMP.</summary>
+    private static async Task<bool> FillsLocalTimeAsync(
+        Statement insert, List<SqlToken> tokens, (int At, int Open) use,
+        Func<Statement, List<Parameter>, Task<IReadOnlyList<PgColumn>>> describe)
+    {
+        var head = insert.Text[tokens[2].Start..tokens.Find(token => token.Text == "values").Start].Split('(', ')');
+        var query = $"SELECT {head.ElementAtOrDefault(1) ?? "*"} FROM {head[0]}";
+        var (depth, position) = (0, 0);
+        foreach (var token in tokens[(use.Open + 1)..use.At])
+        {
+            depth += token.Text switch { "(" or "[" or "{" => 1, ")" or "]" or "}" => -1, _ => 0 };
+            position += token.Text == "," && depth == 0 ? 1 : 0;
+        }
+
+        return (await describe(new Statement(query, 0, query.Length), [])).ElementAtOrDefault(position)?.Type.Name == "timestamp";
+    }
 
     /// <summary>
     /// JDBC adds its offset to each date and time, and expects types without a zone to ignore it. But DuckDB applies it to TIMESTAMP_NS,

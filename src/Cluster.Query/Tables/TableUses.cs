@@ -137,6 +137,12 @@ internal sealed partial class TableUses
                 new JsonObject { ["catalog"] = "", ["schema"] = "", ["table"] = alias, ["column"] = column });
         }
 
+        return ToText(database, text, tree);
+    }
+
+    /// <summary>Converts the edited tree of a text back to SQL.</summary>
+    public static string ToText(DuckDBConnection database, string text, JsonNode tree)
+    {
         // DuckDB would write 0.5e0 back as a decimal.
         foreach (var number in Nodes(tree).Where(node => Text(node, "class") == "CONSTANT").ToList())
         {

@@ -8,7 +8,7 @@ namespace Cluster.Query;
 
 /// <summary>
 /// Chooses the columns of text files that one query reads by the types of their targets: casts, decimals, and the columns of
-/// tables that they fill or are compared with. It warns of each column that must keep its inferred type, if that may change a value.
+/// tables that they fill or are compared with.
 /// </summary>
 internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables, string text, List<DuckDBParameter> parameters)
 {
@@ -16,7 +16,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
     private readonly List<(int Place, Func<string, string> Edit)> _edits = [];
     private bool _mustChooseAgain;
 
-    /// <summary>Why a statement that changes a table must not run; null if it may.</summary>
+    /// <summary>Why the query must not run; null if it may.</summary>
     public string? Refusal { get; private set; }
 
     /// <summary>Gives the choices to <see cref="QueryTables"/>. Returns the query's new text, or null if nothing changes.</summary>
@@ -45,18 +45,8 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var isFollowed = !hidesTables && QueryTree.IsAnalysable(query.Tree) && flow.Follow(Described(QueryTree.Root(query.Tree)));
         var fillsExactly = targets?.Exists(target => target.Type.Contains(FileColumn.Text, StringComparison.Ordinal)
             || target.Type.Contains("DECIMAL", StringComparison.Ordinal)) == true;
-        if (!isFollowed && flow.ComparesUnknown)
-        {
-            tables.Warn("The query's form hides which columns of its files are compared with a table's text, so their types were "
-                + "inferred: 7 may match 007. Select the columns by name, or with a plain *.");
-        }
-
         if (!isFollowed && fillsExactly && !_found.Values.Any(table => table.IsCompared))
-        {
-            tables.Warn("The query's form hides which columns of its files fill the table's, so their types were inferred: "
-                + "1.10 may be stored as 1.1. Select the columns by name, or with a plain *.");
             return null;
-        }
 
         do
         {
@@ -66,7 +56,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             {
                 // An ordinary query does not read a large file once more for this.
                 var mayScan = output is not null || table.IsCompared || table.Source is { Reading.IsSampled: false };
-                Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan, changesTable: targets is not null);
+                Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan);
             }
         }
         while (_mustChooseAgain);
@@ -76,6 +66,12 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         // DESCRIBE must report the types that the query gives.
         JsonObject Described(JsonObject root) => readsTables && root["from_table"]?["query"] is JsonObject inner ? inner : root;
     }
+
+    /// <summary>Whether a text file of the query has a column of this name, and no value in it.</summary>
+    public bool IsEmpty(TableUses uses, string column) => uses.Sources.Where(IsTextFile)
+        .Select(node => tables.SourceOf(node)?.Reading.Query(false) ?? $"FROM {Written(text, node)}")
+        .Any(rows => Describe(rows)?.Any(own => SqlText.IsSameName(own.Name, column)) == true
+            && Aggregate(["count(*)::VARCHAR"], $"FROM ({rows}) WHERE {SqlText.Identifier(column)} IS NOT NULL LIMIT 1") is ["0"]);
 
     private static string Stored(string value, string target) => target == FileColumn.Text
         ? $"{value}::VARCHAR"
@@ -133,7 +129,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         }
     }
 
-    private void Choose(Table table, bool canRetype, bool mayScan, bool changesTable)
+    private void Choose(Table table, bool canRetype, bool mayScan)
     {
         var wanted = table.Columns.SelectMany(column => column.WithParts().Select(part => (Column: column, Part: part)))
             .Where(one => one.Part.ExactTarget is not null).ToList();
@@ -149,15 +145,13 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         foreach (var (column, part) in wanted.Where(one => !chosen.Contains(one.Part)
             && (one.Part.IsTextKey || !unchanged.Contains(one.Part))))
         {
-            var fault = part.IsTextKey
-                ? $"is compared with a table's text, but is read as {part.Type.Text} here, so it may match other spellings, as 7 does 007."
-                : part.Conversion;
-            var warning = $"Column '{column.Name}' of {table.Source?.Files.Files[0] ?? Text(table.Node["function"], "function_name")} "
-                + $"{fault} Insert it into a table before you compute with it, "
-                + "or give its type to read_csv (types) or read_json (columns).";
-            tables.Warn(warning);
-            if (part.IsTextKey && changesTable)
-                Refusal ??= $"{warning} To compare values, cast the table's column.";
+            if (part.IsTextKey)
+            {
+                var file = table.Source?.Files.Files[0] ?? Text(table.Node["function"], "function_name");
+                Refusal ??= $"Column '{column.Name}' of {file} is compared with a table's text, but is read as {part.Type.Text} here, so "
+                    + "it may match other spellings, as 7 does 007. Insert it into a table before you compute with it, or give its type "
+                    + "to read_csv (types) or read_json (columns). To compare values, cast the table's column.";
+            }
 
             foreach (var peer in part.Peers.Where(peer => peer is { ExactTarget: not null, NeedsInferredType: false }))
                 peer.NeedsInferredType = _mustChooseAgain = true;

@@ -6,12 +6,10 @@ namespace Cluster.Query;
 internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Source)
 {
     /// <summary>The item of a select list that gives the table's column.</summary>
-    public string Sql(ChangedValues? changes)
+    public string Sql(bool isNewTable)
     {
         var value = Source is null ? "NULL" : SqlText.Identifier(Source.Name);
-        value = Source is null || changes is null
-            ? $"CAST({value} AS {Target.Type})"
-            : changes.Convert(value, Source.Type, Target with { Type = Target.ValueType });
+        value = Source is null || isNewTable ? $"CAST({value} AS {Target.Type})" : new ImplicitCast(Target).Of(value, Source.Type);
         value = Target.Declared is null ? value : $"CAST({value} AS {Target.Type})";
         var refusal = SqlText.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
         return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {SqlText.Identifier(Target.Name)}";

@@ -18,7 +18,6 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
     private const string TextsTable = "\"cluster texts\"";
 
     private readonly List<string> _warnings = [];
-    private readonly ChangedValues _changes = new(database);
 
     /// <summary>Writes the files and moves them to the silo's folder. Returns <see cref="WrittenRows"/> as JSON.</summary>
     public static byte[] Write(DuckDBConnection database, DuckDBCommand command, string text, WorkerRequest request, StoredRows stored)
@@ -51,12 +50,32 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
                 $"{SqlText.Identifier(column.Name)}::{StoredTypes.InParquet(column)} AS {SqlText.Identifier(column.Name)}");
             rows = $"SELECT {string.Join(", ", values)} {rows}";
         }
+        else if (output.Format == "csv" && !output.Options.ContainsKey("NULLSTR"))
+        {
+            rows = WithNullRows(rows);
+        }
 
         var order = output.IsRepeatable && !IsSorted(query) ? " ORDER BY ALL" : "";
         var options = string.Concat(output.Options.Select(option => $", {option.Key} {SqlText.Quoted(option.Value)}"));
         command.CommandText =
             $"COPY ({rows}{order}) TO {SqlText.Quoted(Path.Combine(folder, SingleFile))} (FORMAT {output.Format}{options}, RETURN_FILES)";
         return new WrittenRows([new WrittenFile(SingleFile, (long)command.ExecuteScalar()!)], [], []);
+    }
+
+    /// <summary>Readers skip a line that has only separators. So a row of NULLs gets "" in a column in which that is no value.</summary>
+    private string WithNullRows(string rows)
+    {
+        var columns = ColumnsOf(rows);
+        if (columns.Count == 1)
+            return rows;
+
+        var marked = columns.FirstOrDefault(column => LostPart.IsNumber(column.Type) || column.Type == "BOOLEAN");
+        var name = SqlText.Identifier((marked ?? columns[0]).Name);
+        var isNull = string.Join(" AND ", columns.Select(column => $"{SqlText.Identifier(column.Name)} IS NULL"));
+        var value = marked is null
+            ? $"error('A row has only NULLs, and would be read as an empty line. Filter it, set NULLSTR, or write Parquet.') ELSE {name}"
+            : $"'' ELSE {name}::VARCHAR";
+        return $"SELECT * REPLACE (CASE WHEN {isNull} THEN {value} END AS {name}) {rows}";
     }
 
     private bool IsSorted(string query) =>
@@ -76,34 +95,42 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         if (partitions.Count == targets.Count)
             throw new QueryException("A table cannot be partitioned by all of its columns. Leave at least one out of PARTITIONED BY.");
 
-        var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
+        var values = string.Join(", ", columns.Select(column => column.Sql(isNew)));
         var writer = new TableFileWriter(database, command, targets, partitions, folder, output.FileBytes);
         return new WrittenRows(
             output.KeepsOrder ? writer.WriteInOrder($"SELECT {values} {rows}") : writer.Write($"SELECT {values} {rows}"),
             isNew ? targets.ConvertAll(one => StoredTypes.Describe(one.Name, new SqlType(one.Type)) with { Declared = one.Declared }) : [],
-            [.. _warnings.Union(_changes.Warnings())]);
+            [.. _warnings.Distinct()]);
     }
 
-    /// <summary>As a query, VALUES ('007'), (1) would make both values integers before they reach a string column.</summary>
+    /// <summary>
+    /// Stores each value as text, for <see cref="ImplicitCast"/>. As a query, VALUES ('007'), (1) would make both values integers.
+    /// </summary>
     private string InsertValues(string values)
     {
-        var columns = ColumnAssignment.Listed(output).ConvertAll(column => column with { Type = column.ValueType });
-        Insert(ValuesTable, columns, values);
+        var columns = ColumnAssignment.Listed(output);
+        Insert(ValuesTable, columns.ConvertAll(column => column with { Type = ImplicitCast.AsText(new(column.ValueType)) }), values);
 
-        // Comparing with the values as strings reveals any truncation by the conversion.
-        var converted = columns.FindAll(column => column.Type is not ("VARCHAR" or "BLOB" or "JSON"));
-        if (converted.Count > 0)
+        // That insert has dropped the fields that a struct lacks. A cast of the whole value's text fails on them.
+        var structs = columns.FindAll(column => column.Type.Contains("STRUCT(", StringComparison.Ordinal));
+        if (structs.Count > 0)
         {
-            var texts = columns.ConvertAll(column => converted.Contains(column) ? column with { Type = "VARCHAR" } : column);
-            Insert(TextsTable, texts, values);
-            var counts = converted.Select(column => $"max({_changes.Count(SqlText.Identifier(column.Name), "VARCHAR", column)})");
-            var ranges = converted.Where(ChangedValues.MayWrap)
-                .Select(column => $"max(TRY_CAST({SqlText.Identifier(column.Name)} AS DOUBLE)::BIGINT::{column.Type})");
-            Database.Run(database, $"SELECT {string.Join(", ", counts.Concat(ranges))} FROM {TextsTable}");
+            Insert(TextsTable, columns.ConvertAll(column => column with { Type = FileColumn.Text }), values);
+            var checks = from column in structs
+                         let name = SqlText.Identifier(column.Name)
+                         let shape = new SqlType(column.Type).With(_ => FileColumn.Text, _ => FileColumn.Text).ToLowerInvariant()
+                         let isLost = $"{name} IS NOT NULL AND try(lower({name})::{shape}) IS NULL"
+                         select $"count(CASE {new ImplicitCast(column).Refuse(isLost, name, "a field")}END)";
+            Database.Rows(database, $"SELECT {string.Join(", ", checks)} FROM {TextsTable}", _ => 0);
         }
 
         command.Parameters.Clear();
-        return $"FROM {ValuesTable}";
+        var items = from column in columns
+                    let name = SqlText.Identifier(column.Name)
+                    select LostPart.IsNumber(column.Type)
+                        ? $"CASE {name} WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE {name} END AS {name}"
+                        : name;
+        return $"FROM (SELECT {string.Join(", ", items)} FROM {ValuesTable})";
     }
 
     private void Insert(string table, List<TargetColumn> columns, string values)

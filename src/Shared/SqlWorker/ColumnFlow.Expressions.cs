@@ -129,7 +129,6 @@ internal sealed partial class ColumnFlow
             if (isOrder || text is not { IsDeclared: true, Type: FileColumn.Text })
                 continue;
 
-            ComparesUnknown |= value.IsUnknown;
             foreach (var column in value.Picked.Where(column => column is { IsTime: false, Parts: [], Type.Text: not FileColumn.Text }))
             {
                 column.NeedsInferredType = true;
@@ -322,7 +321,7 @@ internal sealed partial class ColumnFlow
             }
 
             if (level.Columns.Exists(value => value.Name is null) && !level.Columns.Exists(value => value.IsIn(names[^1])))
-                return Other with { Name = names[^1], IsUnknown = true };
+                return Other with { Name = names[^1] };
         }
 
         // Such as a whole row as a value.

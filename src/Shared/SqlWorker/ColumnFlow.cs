@@ -31,9 +31,6 @@ internal sealed partial class ColumnFlow(
     /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>
     public IReadOnlyList<string> DecimalColumns { get; init; } = [];
 
-    /// <summary>Whether a table's text is compared with a value that an unsupported construct yields.</summary>
-    public bool ComparesUnknown { get; private set; }
-
     /// <summary>Returns false if the query has an unsupported construct, which leaves the recorded usage incomplete.</summary>
     public bool Follow(JsonObject query)
     {
@@ -103,7 +100,7 @@ internal sealed partial class ColumnFlow(
     private List<Value> Unknown()
     {
         _isIncomplete = true;
-        return [new Value("", []) { Name = null, IsUnknown = true }];
+        return [new Value("", []) { Name = null }];
     }
 
     private List<Value> Query(JsonNode query, Scope outer, bool ignoresOrder = false)
@@ -326,9 +323,6 @@ internal sealed partial class ColumnFlow(
 
         /// <summary>Whether its type comes from a table's column, and was not inferred from text.</summary>
         public bool IsDeclared { get; init; }
-
-        /// <summary>Whether it comes from a construct that is not followed.</summary>
-        public bool IsUnknown { get; init; }
 
         /// <summary>The columns of files from which a function such as max picks it, by their inferred types.</summary>
         public FileColumn[] Picked { get; init; } = [];

@@ -211,4 +211,8 @@ internal sealed record WorkerRequest
 internal sealed record RowsFile(string Table, string Path);
 
 /// <summary>The rows of a view in a file of JSON lines, with their columns as <c>read_json</c> takes them.</summary>
-internal sealed record ViewFile(string Name, string Columns, string Path);
+internal sealed record ViewFile(string Name, string Columns, string Path)
+{
+    /// <summary>Stands in <see cref="Columns"/> for a decimal of .NET. DuckDB writes its own types without the space.</summary>
+    public const string AnyDecimal = "DECIMAL(38, 9)";
+}

@@ -255,6 +255,11 @@ def check_writes():
     connection = connect()
     same("SELECT 1", connection.execute("CREATE TABLE notes AS SELECT 1 AS id, 'a' AS note").statusmessage)
     try:
+        connection.execute("CREATE TABLE stamps (tags int[], here timestamp, instant timestamptz)")
+        connection.execute("INSERT INTO stamps VALUES ([1, 2], %s, %s)", ["2026-01-31 23:30:00+01"] * 2)
+        connection.execute("INSERT INTO stamps (instant, here) VALUES (%s, %s)", ["2026-01-31 23:30:00+01"] * 2)
+        same([(23, 22)] * 2, connection.execute("SELECT hour(here), hour(instant) FROM stamps").fetchall())
+        connection.execute("DROP TABLE stamps")
         same(1, connection.execute("INSERT INTO public.notes VALUES (%s, %s)", (2, "1.50")).rowcount)
         fails("25001", connection.execute, "BEGIN; INSERT INTO notes VALUES (3, 'in a block')")
         connection.execute("ROLLBACK")

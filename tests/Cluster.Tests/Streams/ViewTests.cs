@@ -38,6 +38,22 @@ public sealed class ViewTests(StreamSilos cluster)
     }
 
     [Fact]
+    public async Task View_InSql_KeepsAllPlacesOfItsDecimals()
+    {
+        var stream = await Purchases.Select(sale => new { sale.Price, Parts = new[] { sale.Price / 3 }, Large = sale.Price * 1e25m })
+            .ToView("tiny_prices").StartAsync("tiny_pricing", Ended);
+
+        await stream.PushAsync([new Purchase("a", 0.000000000123m), new("b", 1)], null, Ended);
+
+        var rows = await Eventually.GivesAsync(
+            () => cluster.Client.Sql.QueryAsync<(decimal, decimal, long)>(
+                $"SELECT price, parts[1], (large // 1e15)::BIGINT FROM tiny_prices ORDER BY 1", Ended),
+            found => found.Count == 2);
+        Assert.Equal([(0.000000000123m, 0.000000000041m, 1L), (1m, 1m / 3, 10_000_000_000)], rows);
+        await stream.StopAsync(Ended);
+    }
+
+    [Fact]
     public async Task View_OfWindows_DropsRowsThatAreOlderThanItKeeps()
     {
         var day = new DateTime(2026, 3, 1, 0, 0, 0, DateTimeKind.Utc);

@@ -74,15 +74,22 @@ internal sealed partial class PlanningSession(
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JsonObject query) =>
         await DescribeAsync(await TextAsync(query).ConfigureAwait(false)).ConfigureAwait(false);
 
+    /// <summary>Describes the user's whole query, and checks its comparisons. The worker does not check a plain DESCRIBE.</summary>
+    public async Task<IReadOnlyList<ResultColumn>> CheckAsync(JsonObject query) =>
+        Columns(await QueryAsync($"FROM ({Description(await TextAsync(query).ConfigureAwait(false))})").ConfigureAwait(false));
+
     /// <summary>The columns of a query over the declared tables.</summary>
-    public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(string query)
+    public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(string query) =>
+        Columns(await QueryAsync(Description(query)).ConfigureAwait(false));
+
+    private string Description(string query)
     {
         var tables = _tables.Select(table => $"{SqlText.Identifier(table.Key)} AS (SELECT "
             + $"{string.Join(", ", table.Value.Select(column => $"NULL::{column.Type} AS {SqlText.Identifier(column.Name)}"))})");
 
         // As a subquery, it would have its repeated column names changed.
         var rest = query.StartsWith("WITH ", StringComparison.Ordinal) ? $", {query["WITH ".Length..]}" : query;
-        return Columns(await QueryAsync($"DESCRIBE WITH {string.Join(", ", tables)} {rest}").ConfigureAwait(false));
+        return $"DESCRIBE WITH {string.Join(", ", tables)} {rest}";
     }
 
     public async Task<IReadOnlyList<object?>> RowAsync(string query) => (await QueryAsync(query).ConfigureAwait(false)).Rows[0];

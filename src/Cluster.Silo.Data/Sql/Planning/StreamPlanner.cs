@@ -103,7 +103,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
     private static async Task<ContinuousPlan> SplitAsync(
         JsonObject root, SourceRoute route, List<string> names, TimeWindows? windows, PlanningSession session)
     {
-        var whole = new QueryAnalysis(root, await session.DescribeAsync(root).ConfigureAwait(false), names);
+        var whole = new QueryAnalysis(root, await session.CheckAsync(root).ConfigureAwait(false), names);
         var columns = whole.Columns;
         CheckUnique(columns.Select(column => column.Name), "result", "Rename one with AS.");
         if (ClearNames.OfTables(whole with { Inputs = [.. ClearNames.Defined(whole)] }) is { } unclear)

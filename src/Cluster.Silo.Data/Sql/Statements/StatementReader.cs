@@ -125,6 +125,9 @@ internal sealed class StatementReader : SqlCursor
 
     private static List<SqlToken> TokensOf(string text)
     {
+        if (StatementLimits.Refusal(text) is { } refusal)
+            throw new SqlFailedException(refusal);
+
         List<SqlToken> tokens = [.. SqlToken.Read(text)];
         while (tokens is [.., { Text: ";" }])
             tokens.RemoveAt(tokens.Count - 1);

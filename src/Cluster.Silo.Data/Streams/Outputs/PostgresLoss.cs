@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Streams.Outputs;
 
@@ -13,7 +14,17 @@ internal static partial class PostgresLoss
             ? $"the date column {column.Name} would drop the time of day of {text}. Select the date alone, or use a timestamp column."
         : column.Type == "numeric" && IsRoundedToZero(text, column.Rounded)
             ? $"the column {column.Name} is {column.Rounded}, which would round {text} to 0. Round the value, or widen the column."
+        : LostPartOf(column, text) is { } lost
+            ? $"{column.Name} is {column.Type}, so {text} would lose {lost.Name}. If you intend that, convert the value first."
         : null;
+
+    private static LostPart? LostPartOf(PostgresColumn column, string text) => column.Type switch
+    {
+        "time without time zone" => LostPart.Of(text, "TIME"),
+        "real" => LostPart.Of(text, "FLOAT"),
+        "double precision" => LostPart.Of(text, "DOUBLE"),
+        _ => null,
+    };
 
     private static bool IsRoundedToZero(string text, string type)
     {

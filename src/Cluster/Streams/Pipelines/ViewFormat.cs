@@ -62,7 +62,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         >= TypeCode.SByte and <= TypeCode.Int64 => "BIGINT",
         TypeCode.UInt64 => "UBIGINT",
         TypeCode.Single or TypeCode.Double => "DOUBLE",
-        TypeCode.Decimal => "DECIMAL(38, 9)",
+        TypeCode.Decimal => ViewFile.AnyDecimal,
         TypeCode.DateTime => "TIMESTAMP",
         _ when type == typeof(DateTimeOffset) => "TIMESTAMPTZ",
         _ when type == typeof(DateOnly) => "DATE",

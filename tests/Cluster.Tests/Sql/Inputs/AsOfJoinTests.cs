@@ -5,6 +5,8 @@ namespace Cluster.Tests.Sql.Inputs;
 public sealed class AsOfJoinTests(SplittingCluster cluster) : InputTests(cluster)
 {
     private const string Keys = "l.a = r.a AND l.b = r.b AND l.i >= r.i";
+    private const string Left = "(SELECT 1 k, CASE WHEN i < 100 THEN 5 END t FROM range(101) r(i)) l";
+    private const string Right = "(SELECT 1 k, i t FROM range(3) r(i)) r";
 
     private const string Tables = """
         WITH l AS (
@@ -27,21 +29,25 @@ public sealed class AsOfJoinTests(SplittingCluster cluster) : InputTests(cluster
         var joined = await JoinAsync(kind, $"ON {condition}");
 
         Assert.Equal(expected.Rows[0], joined.Rows[0]);
-        Assert.Empty(joined.Warnings);
     }
 
-    [LongTheory]
-    [InlineData("", "USING (a, i)", true)]
-    [InlineData("RIGHT", "ON l.id = r.id AND l.id >= r.id", true)]
-    [InlineData("FULL", "ON l.id = r.id AND l.id >= r.id", true)]
-    [InlineData("LEFT", "ON l.a IS NOT DISTINCT FROM r.a AND l.i >= r.i", true)]
-    [InlineData("", "USING (i)", false)]
-    public async Task FormThatIsNotCorrected_WarnsIfItHasKeys(string kind, string condition, bool warns)
-    {
-        var joined = await JoinAsync(kind, condition);
+    [Theory]
+    [InlineData($"SELECT count(*) FROM {Left} ASOF JOIN {Right} USING (k, t)", 100)]
+    [InlineData($"SELECT count(*) FROM {Left} ASOF SEMI JOIN {Right} USING (k, t)", 100)]
+    [InlineData($"FROM query('SELECT count(*) FROM {Left} ASOF JOIN {Right} ON l.k = r.k AND l.t >= r.t')", 100)]
+    [InlineData($"SELECT count(l.k) FROM {Left} ASOF RIGHT JOIN {Right} USING (k, t)", 100)]
+    [InlineData($"SELECT count(r.t) FROM (FROM {Left} WHERE t > 0) l ASOF LEFT JOIN {Right} USING (k, t)", 100)]
+    [InlineData($"SELECT count(*) FROM (FROM {Left} WHERE t > 0) l ASOF FULL JOIN {Right} ON l.k = r.k AND l.t >= r.t", 102)]
+    public async Task OtherForm_GivesTheRightRows(string query, long rows) => Assert.Equal(rows, (await AskAsync(query)).Rows[0][0]);
 
-        Assert.Equal(warns, joined.Warnings.Any(warning => warning.Contains("key or time is NULL", StringComparison.Ordinal)));
-    }
+    [Theory]
+    [InlineData("LEFT", "USING (k, t)")]
+    [InlineData("LEFT", "ON l.t IS NOT DISTINCT FROM r.t AND l.k >= r.k")]
+    [InlineData("FULL", "USING (k, t)")]
+    [InlineData("FULL", "ON l.k = r.k AND l.t >= r.t")]
+    [InlineData("RIGHT", "ON r.t <= l.t AND l.k = r.k")]
+    public Task FormThatIsNotCorrected_IsRefusedAtANull(string kind, string condition) =>
+        FailsAsync($"SELECT count(r.t) FROM {Left} ASOF {kind} JOIN {Right} {condition}", "key or time is NULL");
 
     private Task<Cluster.Sql.SqlTable> JoinAsync(string kind, string condition) =>
         AskAsync($"{Tables} SELECT count(r.i), sum(r.i)::BIGINT FROM l ASOF {kind} JOIN r {condition}", ("one", 1));

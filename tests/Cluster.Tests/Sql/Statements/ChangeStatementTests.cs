@@ -70,15 +70,17 @@ public sealed class ChangeStatementTests(SqlCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Merge_FromCsv_KeepsTheFilesText_WarnsOfRounding_AndSkipsOtherPartitions()
+    public async Task Merge_FromCsv_KeepsTheFilesText_RefusesAFraction_AndSkipsOtherPartitions()
     {
+        const string Merge = "MERGE INTO @ t USING 'store://main/@.csv' s ON s.id = t.id AND t.shop = 'a' "
+            + "WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT VALUES (id, shop, n)";
         await File.WriteAllTextAsync(Path.Combine(cluster.StoreFolder, $"{_name}.csv"), "ID;shop;n\n1;1.10;2.5\n4;2.50;3\n", Token);
+        await cluster.FailsAsync(Own(Merge), "would lose its fraction");
+        await File.WriteAllTextAsync(Path.Combine(cluster.StoreFolder, $"{_name}.csv"), "ID;shop;n\n1;1.10;2\n4;2.50;3\n", Token);
 
-        var merged = await RunAsync("MERGE INTO @ t USING 'store://main/@.csv' s ON s.id = t.id AND t.shop = 'a' "
-            + "WHEN MATCHED THEN UPDATE SET * WHEN NOT MATCHED THEN INSERT VALUES (id, shop, n)");
+        var merged = await RunAsync(Merge);
 
         Assert.Equal("1.10; a; b; 2.50", await RowsAsync("SELECT shop FROM @ ORDER BY id"));
-        Assert.Contains("n is INTEGER", Assert.Single(merged.Warnings), StringComparison.Ordinal);
         Assert.Contains("Skipped 1 of 2 files", merged.Plan!.Reason, StringComparison.Ordinal);
     }
 

@@ -58,7 +58,7 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     }
 
     [LongFact]
-    public async Task TextKey_ThatCannotBeReadAsText_StopsAChange_AndWarnsInAQuery()
+    public async Task TextKey_ThatCannotBeReadAsText_IsRefused()
     {
         const string Source = "read_csv('@', types = {n: 'INT'}, ignore_errors = true) s";
         await PrepareAsync(Versions.Replace("A-1", "2", StringComparison.Ordinal), "fix.csv", Fix);
@@ -66,21 +66,19 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
         await cluster.FailsAsync(Expand($"DELETE FROM # t USING {Source} WHERE t.version = s.version"), "compared with a table's text");
         await cluster.FailsAsync(Expand("DELETE FROM # t USING '@' s WHERE t.version = s.version AND nope"), "nope");
         await cluster.FailsAsync(Expand("DELETE FROM # WHERE version = (SELECT max(version) FROM '@')"), "compared with a table's text");
-        var joined = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText(Expand($"FROM # JOIN {Source} USING (version)")), Token);
+        await cluster.FailsAsync(Expand($"CREATE TABLE v# AS FROM # JOIN {Source} USING (version)"), "compared with a table's text");
 
-        Assert.Contains("compared with a table's text", Assert.Single(joined.Warnings), StringComparison.Ordinal);
         Assert.Equal("VARCHAR", (await RowsAsync("DESCRIBE SELECT s.version FROM # JOIN '@' s USING (version)")).Split(',')[1]);
         Assert.Equal(3, (await RunAsync($"DELETE FROM # t USING {Source} WHERE t.version::DOUBLE = s.version")).Rows);
     }
 
     [LongFact]
-    public async Task TextKey_InAFormThatIsNotFollowed_Warns()
+    public async Task TextKey_InAFormThatIsNotFollowed_IsRefused()
     {
         await PrepareAsync("SELECT '2' AS version", "fix.csv", Fix);
 
-        var deleted = await RunAsync("DELETE FROM # t USING (SELECT COLUMNS('vers') FROM '@') s WHERE t.version = s.version");
-
-        Assert.Contains("7 may match 007", Assert.Single(deleted.Warnings), StringComparison.Ordinal);
+        await cluster.FailsAsync(
+            Expand("DELETE FROM # t USING (SELECT COLUMNS('vers') FROM '@') s WHERE t.version = s.version"), "compared with a number");
     }
 
     [LongTheory]
@@ -147,8 +145,8 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     {
         await RunAsync("CREATE TABLE # (n INT)");
 
-        await cluster.FailsAsync(Expand("INSERT INTO # SELECT 2147483647.6::DOUBLE"), "out of range");
-        await cluster.FailsAsync(Expand("INSERT INTO # VALUES (2147483647.6::DOUBLE)"), "out of range");
+        await cluster.FailsAsync(Expand("INSERT INTO # SELECT 2147483647.6::DOUBLE"), "its fraction");
+        await cluster.FailsAsync(Expand("INSERT INTO # VALUES (2147483647.6::DOUBLE)"), "its fraction");
     }
 
     [LongFact]

@@ -77,7 +77,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     [LongFact]
-    public async Task Insert_ByParts_ConvertsAndWarnsLikeOneSilo()
+    public async Task Insert_ByParts_ConvertsLikeOneSilo()
     {
         const string Columns = "(note TEXT, id INT NOT NULL, p TEXT, version TEXT, amount DECIMAL(9,2), absent DATE) PARTITIONED BY (p)";
         await RunAsync($"CREATE TABLE # {Columns}");
@@ -86,7 +86,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         var result = await CompareAsync("INSERT INTO # BY NAME FROM @");
         await CompareAsync("INSERT INTO # FROM #");
 
-        Assert.Contains(result.Warnings, warning => warning.Contains("amount is DECIMAL", StringComparison.Ordinal));
+        Assert.Empty(result.Warnings);
         Assert.Equal("1.10,1.13; 1.10,1.13", await RowsAsync("SELECT version, amount FROM # WHERE id = 1"));
     }
 

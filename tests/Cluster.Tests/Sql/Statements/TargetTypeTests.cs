@@ -39,8 +39,8 @@ public abstract class TargetTypeTests(SqlCluster cluster)
         Assert.Equal((expected, ""), await InsertAsync(Columns, "csv", Day, statement));
 
     [LongTheory]
-    [InlineData("v DECIMAL(38,18)", "v\n1234567.89\n5e-20\n", "0.000000000000000000; 1234567.890000000000000000", "rounded")]
-    [InlineData("v DECIMAL(6,2)", "v\n1.005\n9e-7\n", "0.00; 1.01", "rounded")]
+    [InlineData("v DECIMAL(38,18)", "v\n1234567.89\n5e-20\n", "0.000000000000000000; 1234567.890000000000000000", "")]
+    [InlineData("v DECIMAL(6,2)", "v\n1.005\n9e-7\n", "0.00; 1.01", "")]
     [InlineData("v TEXT, n INT", "v,n\n a ,$1\n", "a,1", "")]
     [InlineData("v BIGINT", "v\n1.0\n9007199254740993\n", "1; 9007199254740993", "")]
     [InlineData("v TEXT, n INT, d DATE", "v,n,d\n05/01/2026,NA,-\n", "05/01/2026,NULL,NULL", "")]
@@ -67,15 +67,16 @@ public abstract class TargetTypeTests(SqlCluster cluster)
         CheckAsync(columns, "json", text, $"SELECT {select} FROM '@'", expected, "");
 
     [LongTheory]
-    [InlineData("SELECT share FROM '@' WHERE share > 0.07", "0.1", "Column 'share' of")]
-    [InlineData("SELECT max(version) FROM '@'", "2.5", "Column 'version' of")]
-    [InlineData("SELECT max(version)::TEXT FROM '@'", "2.5", "")]
-    [InlineData("SELECT version FROM query_table('@')", "1.1; 2.5", "Select the columns by name")]
-    [InlineData("SELECT version AS t FROM '@' t WHERE length(t::TEXT) > 9", "1.1; 2.5", "Select the columns by name")]
-    [InlineData("SELECT max(id) FROM '@'", "2", "")]
-    [InlineData("SELECT COLUMNS('ver') FROM '@'", "1.1; 2.5", "Select the columns by name")]
-    public Task Insert_ThatCannotKeepTheText_Warns(string statement, string expected, string warning) =>
-        CheckAsync("v TEXT", "csv", Day, statement, expected, warning);
+    [InlineData("SELECT share FROM '@' WHERE share > 0.07", "0.1")]
+    [InlineData("SELECT max(version) FROM '@'", "2.5")]
+    [InlineData("SELECT max(version)::TEXT FROM '@'", "2.5")]
+    [InlineData("SELECT version FROM query_table('@')", "1.1; 2.5")]
+    [InlineData("SELECT version AS t FROM '@' t WHERE length(t::TEXT) > 9", "1.1; 2.5")]
+    [InlineData("SELECT max(id) FROM '@'", "2")]
+    [InlineData("SELECT COLUMNS('ver') FROM '@'", "1.1; 2.5")]
+    [InlineData("SELECT version FROM read_csv('@', types = {id: 'INT'})", "1.1; 2.5")]
+    public Task Insert_ThatCannotKeepTheText_StoresTheValue(string statement, string expected) =>
+        CheckAsync("v TEXT", "csv", Day, statement, expected, "");
 
     [LongTheory]
     [InlineData("SELECT v, count(*) FROM '@' GROUP BY v")]
@@ -121,7 +122,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("SELECT v FROM '@' EXCEPT SELECT w + 0 FROM '@'")]
     [InlineData("SELECT v FROM '@' EXCEPT SELECT v FROM read_csv('@', types = {id: 'INT'}, ignore_errors = true) WHERE id = 1")]
     public Task Insert_ExceptNumbers_ComparesNumbers(string statement) =>
-        CheckAsync("v TEXT", "csv", Pairs, statement, "3.5", "Column 'v' of");
+        CheckAsync("v TEXT", "csv", Pairs, statement, "3.5", "");
 
     [LongTheory]
     [InlineData("csv", "id,net_amount\n1,12345678901234.5678\n2,9.50\n3,1e-7\n4,\n")]

@@ -192,6 +192,25 @@ public sealed class SqlPostgresSinkTests(StreamSilos cluster, PostgresForStreams
         await sql.RunAsync("DROP STREAM releases");
     }
 
+    [LongFact]
+    public async Task Value_OfWhichTheTableWouldDropAPart_IsADeadLetter()
+    {
+        using var folder = new TemporaryFolder();
+        var (sql, letters) = (cluster.Client.Sql, folder.File("letters.jsonl"));
+        var file = folder.Write("in.csv", "day,n\n2026-01-31 23:30:00,1\n2026-01-31 00:00:00,9007199254740993\n2026-02-01 00:00:00,3\n");
+        cluster.Connect("lossy_shop", Configuration.GetConnectionString("shop"));
+        await ExecuteAsync("CREATE TABLE lossy (day date, n float8)");
+
+        await sql.RunAsync($"""
+            CREATE STREAM lossy INTO POSTGRES('lossy_shop', 'lossy') DEAD LETTERS INTO '{letters}'
+            AS FROM follow('{file}', columns = {"{day: 'TIMESTAMP', n: 'BIGINT'}"})
+            """);
+
+        var rows = await Eventually.GivesAsync(() => QueryAsync("SELECT lossy::text FROM lossy"), found => found.Count > 0);
+        Assert.Equal("(2026-02-01,3)", Assert.Single(rows));
+        await sql.RunAsync("DROP STREAM lossy");
+    }
+
     [LongestFact]
     public async Task PushedEvents_IntoATableWithKeys_UpsertAndDelete()
     {

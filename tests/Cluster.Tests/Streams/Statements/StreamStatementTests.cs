@@ -213,6 +213,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
             ($"AS FROM follow('{folder.File("*.jsonl")}')", "Give the columns"),
             ($"AS FROM follow('{folder.File("none/*.log")}')", "does not exist"),
             ("AS FROM follow_pushed(columns = {n: 'INTEGR'})", "INTEGR"),
+            ("AS FROM follow_pushed(columns = {code: 'TEXT'}) WHERE code = 7", "compared with a number"),
             ("AS FROM follow_pushed(columns = {n: 'INTERVAL'})", "Make it VARCHAR"),
         ];
 

@@ -118,7 +118,7 @@ internal sealed class ChangeQueries
         {
             var value = clause.Values.Count == 0 ? $"{_change.Join!.Value.Alias}.{Identifier(column.Name)}" : clause.Values[index];
 
-            // Warnings about converted values show the stored name.
+            // Errors about converted values show the stored name.
             var stored = _assignments.Exists(earlier => earlier.Column == column) ? $"{column.Name} (in WHEN {number})" : column.Name;
             value = value.ToUpperInvariant() is "NULL" or "DEFAULT" ? $"NULL::{column.QueryType}" : value;
             _assignments.Add((number, column, stored, value));

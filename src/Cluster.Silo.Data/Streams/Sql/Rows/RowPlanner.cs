@@ -33,7 +33,7 @@ internal static class RowPlanner
     {
         var tree = new StreamTree(session, sources);
         await tree.ParseAsync(query);
-        var columns = (await session.DescribeAsync(tree.Root)).Select(column => column with { Type = StepWriter.TypeOf(column) }).ToList();
+        var columns = (await session.CheckAsync(tree.Root)).Select(column => column with { Type = StepWriter.TypeOf(column) }).ToList();
         StreamPlanner.CheckUnique(columns.Select(column => column.Name), "result", "Rename one with AS.");
         if (tree.Root["modifiers"] is JsonArray and [{ } only] && only.Type() == "ORDER_MODIFIER" && SelectBinder.OnlyFilters(tree.Root))
             throw Refusal.Of("it sorts all rows of the stream", "Add LIMIT, or sort when you query the view.");
