@@ -12,6 +12,9 @@ internal interface IPgBackend
 
     bool Writes(string text);
 
+    /// <summary>Returns the time zone with an IANA name, or null.</summary>
+    TimeZoneInfo? FindZone(string name);
+
     /// <summary>Runs a query, and returns all its rows as a seekable Arrow stream.</summary>
     Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken);
 

@@ -24,6 +24,7 @@ internal static class SqlState
     public const string HasDependents = "2BP01";
     public const string UnknownPortal = "34000";
     public const string UnknownSavepoint = "3B001";
+    public const string UnknownDatabase = "3D000";
     public const string Conflict = "40001";
     public const string OutcomeUnknown = "40003";
     public const string AccessDenied = "42501";

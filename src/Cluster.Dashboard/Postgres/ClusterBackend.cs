@@ -38,6 +38,12 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
 
     public bool Writes(string text) => SqlQuery.FromText(text).Writes;
 
+    /// <summary>The converter knows the names that the system lacks: all on Windows, and older ones such as Asia/Calcutta.</summary>
+    public TimeZoneInfo? FindZone(string name) => TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone)
+        || (name.Contains('/') && TimeZoneConverter.TZConvert.TryGetTimeZoneInfo(name, out zone))
+        ? zone
+        : null;
+
     public Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken) =>
         CallAsync<(Stream, IReadOnlyList<string>)>(client => client.Sql.OpenArrowAsync(ToQuery(sql), cancellationToken), sql.Text);
 

@@ -13,7 +13,7 @@ internal static class CatalogData
         BoundSql sql, Transaction transaction, Login login, Settings settings, Action<string> warn, CancellationToken cancellationToken)
     {
         var used = Tokens.Of(sql.Text).Select(token => token.Text).ToHashSet();
-        var database = login.Startup.GetValueOrDefault("database", "cluster");
+        var database = login.Startup["database"];
         Add("pg_session", new[] { new { _user = login.User, _database = database, _pid = login.Key >> 32 } });
         Add("pg_settings", settings.Values.Current.Keys.Select(name => new { _key = name, _value = settings[name] }));
         Add("pg_types", PgType.All.Select(type => new

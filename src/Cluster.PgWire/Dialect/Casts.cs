@@ -106,11 +106,10 @@ internal static class Casts
                 ArrayOf([.. items.Select(one => Convert(one, element))], element),
             (['_', ..], ['_', ..]) when Convert(value.Like("item") with { Type = value.Type!.Element }, type.Element!) is var item =>
                 item.Like($"list_transform({value.Sql}, lambda item: {item.Sql})") with { Type = type },
-            ("text", _) when FormOf(type) is var (pattern, example) => Read(
-                $"CASE WHEN regexp_full_match({value.Repeated()}, ' *{pattern} *') THEN regexp_extract({value.Sql}, '^ *{pattern} *$', 1) "
-                    + $"WHEN {value.Sql} IS NOT NULL "
-                    + $"THEN error('Conversion Error: \"' || {value.Sql} || '\" {Misspelled(type, example)}') END",
-                type),
+            ("text", _) when FormOf(type) is var (pattern, example) => Parse(value, type, pattern, example),
+            ("timestamptz", "text") when !LocalTimes.IsUtc => LocalTimes.TextOf(value),
+            ("timestamptz", "date" or "timestamp") => Native(value.Like(LocalTimes.ClockAt(value.Sql)), type),
+            ("date" or "timestamp", "timestamptz") => Native(value.Like(LocalTimes.InstantOf(value.Sql)), type),
             ("float4" or "float8", "numeric") => Numerics.OfText(Numerics.Compute("round " + value.TypeName, Numerics.TextOf(value))),
             ("float4" or "float8" or "numeric", "text") =>
                 new(Numerics.Compute(value.TypeName, value.Spelling ?? Numerics.TextOf(value)), type),
@@ -118,7 +117,7 @@ internal static class Casts
             // DuckDB's direct conversion can be off in the last bit.
             ("numeric", "float4" or "float8") when $"ltrim({Numerics.TextOf(value with { IsPadded = false })}, '~')" is var digits =>
                 new($"CAST({(value.Exact is null ? digits : Numerics.Compute("numeric", digits))} AS {type.DuckName})", type),
-            ("timestamptz", "time") => Native(Native(value, PgType.Named("timestamp")!), type),
+            ("timestamptz", "time") => Native(Convert(value, PgType.Named("timestamp")!), type),
             ("numeric", _) when IsInteger(type) => Native(Numerics.Round("round", value, 0), type),
 
             // DuckDB checks the range before it rounds.
@@ -134,6 +133,16 @@ internal static class Casts
 
     private static Term Native(Term value, PgType type) => new($"CAST({value.Sql} AS {(value with { Type = type }).DuckType})", type);
 
+    private static Term Parse(Term text, PgType type, string pattern, string example)
+    {
+        var value = Read(
+            $"CASE WHEN regexp_full_match({text.Repeated()}, ' *{pattern} *') THEN regexp_extract({text.Sql}, '^ *{pattern} *$', 1) "
+                + $"WHEN {text.Sql} IS NOT NULL THEN error('Conversion Error: \"' || {text.Sql} || '\" {Misspelled(type, example)}') END",
+            type);
+        return type.Name != "timestamptz" || LocalTimes.IsUtc ? value : value.Like(
+            $"CASE WHEN regexp_matches({text.Sql}, '{LocalTimes.WithOffset}') THEN {value.Sql} ELSE {LocalTimes.InstantOf(value.Sql)} END");
+    }
+
     private static Term Constant(string? text, PgType type)
     {
         if (text is not null && type.Element is { } element)
@@ -146,6 +155,7 @@ internal static class Casts
         if (text is null || FormOf(type) is not var (pattern, example))
             return value with { Type = type, Sql = text is not null && type == PgType.Text ? value.Sql : Native(value, type).Sql };
 
+        var isLocal = type.Name == "timestamptz" && !Regex.IsMatch(text, LocalTimes.WithOffset);
         text = type.Name == "interval" ? text.Replace(" +", " ", StringComparison.Ordinal) : text;
         text = Regex.Match(text, $@"^ *{pattern} *\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
             is { Success: true } match
@@ -157,6 +167,7 @@ internal static class Casts
         text = IsInteger(type) ? $"{long.Parse(text, CultureInfo.InvariantCulture)}" : text;
         var literal = SqlText.Quoted(text);
         value = type == PgType.Numeric ? Numerics.Of(literal, Parameter.DigitsOf([text]).Scale) : Read(literal, type);
+        value = isLocal ? value.Like(LocalTimes.InstantOf(value.Sql)) : value;
         var fits = type.Name switch
         {
             "int2" => short.TryParse(text, CultureInfo.InvariantCulture, out _),

@@ -103,6 +103,9 @@ internal static partial class Functions
         }
 
         var values = Convert(chosen.Types, arguments);
+        if (LocalTimes.Call(name, values) is { } local)
+            return local;
+
         var result = chosen.Result switch
         {
             ['@', var number] => values[number - '1'],

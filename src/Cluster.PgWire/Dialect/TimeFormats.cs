@@ -8,7 +8,8 @@ internal static partial class TimeFormats
     public static Term Print(Term value, string format)
     {
         var isMoment = value.TypeName is "timestamp" or "timestamptz";
-        var time = isMoment ? $"CAST({value.Repeated()} AS TIMESTAMP)" : value.Repeated();
+        var clock = value.TypeName == "timestamptz" ? LocalTimes.ClockAt(value.Repeated()) : value.Repeated();
+        var time = isMoment ? $"CAST({clock} AS TIMESTAMP)" : clock;
         List<string> pieces =
             [.. Parts(format).Select(part => part.Field is "" ? SqlText.Quoted(part.Text) : PrintField(part, time, value))];
         var text = pieces.Count == 0 ? "NULL" : $"concat({string.Join(", ", pieces)})";
@@ -38,6 +39,7 @@ internal static partial class TimeFormats
         var day = $"make_date({years}, {month}, {Number(1, "DD")})";
         var result = type.Name == "date" ? day : $"{day} + to_microseconds(CAST(rpad({Found("MS", "US")}, 6, '0') AS BIGINT) "
             + $"+ 1000000::BIGINT * ((({hours}) * 60 + {Number(0, "MI")} - ({offset})) * 60 + {Number(0, "SS")}))";
+        result = type.Name == "date" || fields.Contains("TZH") ? result : LocalTimes.InstantOf(result);
         return new(
             $"CAST(CASE WHEN regexp_matches({text.Repeated()}, {pattern}) THEN {result} WHEN {text.Sql} IS NOT NULL THEN "
                 + $"error('\"' || {text.Sql} || {SqlText.Quoted($"\" does not have the format {format}.")}) END AS {type.DuckName})",
@@ -72,12 +74,17 @@ internal static partial class TimeFormats
             return part.Ordinal is "" ? text : $"{text}, {InCaseOf(part.Ordinal, $"coalesce({ending}, 'th')")}";
         }
 
+        var isLocal = value.TypeName == "timestamptz" && !LocalTimes.IsUtc;
         return InCaseOf(part.Text, part.Field switch
         {
             "MONTH" or "DAY" => $"printf('%{(part.IsCompact ? "" : "-9")}s', {part.Field}name({time}))",
             "MON" => $"strftime({time}, '%b')",
             "DY" => $"strftime({time}, '%a')",
             "AM" or "PM" => $"CASE WHEN hour({time}) < 12 THEN 'AM' ELSE 'PM' END",
+            "TZ" when isLocal => throw Translator.Refusal("TZ in a format outside UTC. Use OF"),
+            "OF" when isLocal && !part.IsCompact => $"regexp_extract({LocalTimes.OffsetText(value)}, '^.{{3,6}}')",
+            "TZH" when isLocal && !part.IsCompact => LocalTimes.OffsetAt(value).Hours,
+            "TZM" when isLocal => LocalTimes.OffsetAt(value).Minutes,
             "TZ" => value.TypeName == "timestamptz" ? "'UTC'" : "''",
             "OF" or "TZH" when !part.IsCompact => "'+00'",
             "TZM" => "'00'",

@@ -140,10 +140,17 @@ internal sealed partial class Translator
                 (new Term("", type), [.. bounds, Casts.Implicit(arguments[2], PgType.Named("interval")!)]),
             _ => throw Refusal($"this call of {name} in FROM"),
         };
+        var item = value.Like($"CAST({alias}.c0 AS {value.DuckType})");
+        if (isTime && type.Name == "timestamptz" && !LocalTimes.IsUtc)
+        {
+            var stepped = LocalTimes.StepsByDays(arguments[2]) ? PgType.Named("timestamp")! : type;
+            arguments = [.. bounds.Select(bound => Casts.Convert(Casts.Convert(bound, type), stepped)), arguments[2]];
+            item = Casts.Convert(new($"{alias}.c0", stepped), type);
+        }
+
         var isNumbered = _reader.Take("with", "ordinality");
         var (table, names) = Alias(name);
-        List<Term> columns =
-            [value.Like($"CAST({alias}.c0 AS {value.DuckType})").Named(table), new Term($"{alias}.c1", PgType.Int8).Named("ordinality")];
+        List<Term> columns = [item.Named(table), new Term($"{alias}.c1", PgType.Int8).Named("ordinality")];
         Add(table, Renamed(columns[..(isNumbered ? 2 : 1)], names));
         return $"{name}({Term.List(arguments)}) {(isNumbered ? $"WITH ORDINALITY AS {alias}(c0, c1)" : $"AS {alias}(c0)")}";
     }

@@ -66,6 +66,9 @@ internal sealed partial class Translator
         offset = Casts.Implicit(offset, PgType.Named("interval")!);
         var text = offset.IsNull ? "" : offset.Constant("RANGE").ToLowerInvariant();
         var hasMonths = text.Contains("mon", StringComparison.Ordinal) || text.Contains("year", StringComparison.Ordinal);
+        if (keyType == "timestamptz" && !LocalTimes.IsUtc && LocalTimes.HasDays(text))
+            throw Refusal("RANGE with days over timestamptz outside UTC. Give hours, or sort by a date or a timestamp");
+
         return text.Contains('-') ? throw Refusal("a minus sign in the interval of RANGE")
             : hasMonths && keyType != "date" ? throw Refusal("RANGE with months or years over timestamps. Give days, or sort by a date")
             : offset.Sql;

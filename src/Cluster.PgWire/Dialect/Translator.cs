@@ -20,7 +20,10 @@ internal sealed partial class Translator(
     /// <summary>The name of the database whose connections get PostgreSQL's meaning.</summary>
     public const string Database = "postgresql";
 
-    public const string Advice = "For DuckDB's SQL, connect to the database cluster.";
+    /// <summary>The name of the database whose connections get DuckDB's SQL.</summary>
+    public const string DuckDatabase = "cluster";
+
+    public const string Advice = $"For DuckDB's SQL, connect to the database {DuckDatabase}.";
 
     private const int MaxDepth = 100;
 

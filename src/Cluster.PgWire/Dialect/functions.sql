@@ -7,6 +7,7 @@
 --   CODE       Functions.cs builds the expression. It is NULL if an argument is. CODE{} is an aggregate
 --   REFUSED    PostgreSQL has it, so that no other entry may be chosen in its place
 -- Arithmetic on numbers, comparisons and patterns are in Operators.cs. Functions.cs has coalesce, concat, format, unnest and a few more.
+-- Entries compute in UTC. LocalTimes.cs replaces those that depend on the time zone of the session.
 
 + - (int2|int4|int8|numeric|float4|float8) @1 = @0 @1;
 - (interval) @1 = - @1;

@@ -92,6 +92,18 @@ internal sealed class Handshake(Stream stream, IPAddress peer, IPgBackend backen
 
         var user = await backend.AuthorizeAsync(password, peer, cancellationToken);
         Writer.Begin('R').Int32(0).End();
+
+        // As in PostgreSQL, the default is the name of the user.
+        var database = startup.GetValueOrDefault("database") is { Length: > 0 } named ? named : startup.GetValueOrDefault("user", "");
+        if (database is not (Translator.Database or Translator.DuckDatabase))
+        {
+            throw new PgException(
+                SqlState.UnknownDatabase,
+                $"The database \"{database}\" does not exist. Connect to {Translator.Database} for PostgreSQL's SQL, "
+                    + $"or to {Translator.DuckDatabase} for DuckDB's.");
+        }
+
+        startup["database"] = database;
         return new Login(user, password, peer, startup);
     }
 }

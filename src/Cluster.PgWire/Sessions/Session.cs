@@ -18,7 +18,7 @@ internal sealed partial class Session
     {
         _prepared = prepared;
         _writer = writer;
-        _settings = new Settings(login.Startup, writer.Warn);
+        _settings = new Settings(login.Startup, writer.Warn, backend.FindZone);
         _runner = new StatementRunner(backend, login, _settings, Warn, time);
         _commands = new SessionCommands(_settings, _prepared, _runner, Warn);
     }

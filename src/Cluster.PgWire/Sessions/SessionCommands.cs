@@ -223,6 +223,8 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     {
         var (name, value) = words switch
         {
+            ["time", "zone", "local"] => ("timezone", new[] { "default" }),
+            ["time", "zone", "interval", var offset, "hour", "to", "minute"] => ("timezone", ["interval ", offset]),
             ["time", "zone", .. var zone] => ("timezone", zone),
             ["names", .. var encoding] => ("client_encoding", encoding),
             ["schema", .. var schema] => ("search_path", schema),

@@ -10,6 +10,7 @@ internal sealed partial class Settings
     private const int MaxValueLength = 256;
     private const string Boolean = "on|off|true|false";
     private const string Isolation = "read (un)?committed";
+    private const string ZoneAdvice = $"For another zone, connect to the database {Translator.Database}, or use AT TIME ZONE.";
     private const string Repeatable = "repeatable read";
 
     private static readonly Dictionary<string, Setting> Known = new Setting[]
@@ -38,7 +39,7 @@ internal sealed partial class Settings
         new("server_version_num", "140000"),
         new("standard_conforming_strings", "on", IsReported: true),
         new("statement_timeout", "0", "[0-9]{1,9}( ?ms)?|[0-9]{1,4} ?(s|min)|[0-9]{1,2} ?h", Advice: "a time such as 500ms, 30s or 5min"),
-        new("TimeZone", "UTC", @"(etc/)?(utc|gmt)|[-+]?00?(:00)?", IsReported: true),
+        new("TimeZone", "UTC", ".*", IsReported: true, Advice: "a name such as Europe/Berlin"),
         new("transaction_isolation", "read committed", $"{Isolation}|{Repeatable}", Advice: $"read committed or {Repeatable}"),
         new("transaction_read_only", "off", Boolean, Advice: "on or off"),
     }.ToDictionary(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
@@ -46,10 +47,12 @@ internal sealed partial class Settings
     private readonly Dictionary<string, string> _reported = [];
     private readonly ImmutableDictionary<string, string> _initial;
     private readonly bool _isPostgres;
+    private readonly Func<string, TimeZoneInfo?> _findZone;
 
     /// <summary>Applies the parameters of a startup message.</summary>
-    public Settings(IReadOnlyDictionary<string, string> startup, Action<string> warn)
+    public Settings(IReadOnlyDictionary<string, string> startup, Action<string> warn, Func<string, TimeZoneInfo?> findZone)
     {
+        _findZone = findZone;
         _isPostgres = startup.GetValueOrDefault("database") == Translator.Database;
         _initial = Known.Values.ToImmutableDictionary(setting => setting.Name, setting => setting.Default);
         ResetAll();
@@ -58,8 +61,9 @@ internal sealed partial class Settings
         foreach (var (name, value) in startup.Where(given => given.Key is not ("user" or "database" or "options")).Concat(options))
         {
             // JDBC always sends the zone of its machine, so a refusal would lock it out. Unlike Npgsql, it also sends DateStyle.
-            if (name == "TimeZone" && startup.ContainsKey("DateStyle") && !Find(name).Accepts(value))
-                warn($"The session's time zone is UTC, not {value}. Use AT TIME ZONE for local dates and times.");
+            var isJdbcZone = name == "TimeZone" && startup.ContainsKey("DateStyle");
+            if (isJdbcZone && !_isPostgres && SessionZone.Parse(value, findZone) is not null)
+                warn($"The session's time zone is UTC, not {value}. {ZoneAdvice}");
             else
                 Set(name, value, isLocal: false);
         }
@@ -73,6 +77,9 @@ internal sealed partial class Settings
     public bool IsReadOnly => this["default_transaction_read_only"] == "on";
 
     public bool IsRepeatable => this["transaction_isolation"] == Repeatable;
+
+    /// <summary>The session's time zone, or null for UTC.</summary>
+    public SessionZone? Zone => SessionZone.Parse(this["TimeZone"], _findZone);
 
     public TimeSpan StatementTimeout
     {
@@ -110,6 +117,7 @@ internal sealed partial class Settings
 
         value = setting.Advice is null ? setting.Default
             : setting.Name == "application_name" ? value
+            : setting.Name == "TimeZone" ? NameOfZone(value)
             : value.ToLowerInvariant() switch { "true" => "on", "false" => "off", var other => other };
         Values = (Values.Current.SetItem(setting.Name, value), isLocal ? Values.Lasting : Values.Lasting.SetItem(setting.Name, value));
     }
@@ -135,6 +143,11 @@ internal sealed partial class Settings
                 SqlState.NotSupported, $"Ask for REPEATABLE READ with BEGIN or SET TRANSACTION, in the database {Translator.Database}.");
         }
     }
+
+    /// <summary>Only a translation can apply a zone.</summary>
+    private string NameOfZone(string value) => SessionZone.Parse(value, _findZone) is not { } zone ? "UTC"
+        : _isPostgres ? zone.Name
+        : throw new PgException(SqlState.NotSupported, $"DuckDB's SQL runs in UTC. {ZoneAdvice}");
 
     private static Setting Find(string name) => Known.GetValueOrDefault(name)
         ?? throw new PgException(SqlState.UnknownSetting, $"The setting {name} is not supported. SHOW ALL lists the settings.");

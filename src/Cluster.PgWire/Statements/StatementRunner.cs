@@ -136,7 +136,9 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         async stop =>
         {
             load.Convert(stop);
-            return (await backend.WithFileAsync(load.Rows, path => ApplyAsync(new(load.Insert(path), []), null, stop), stop)).Rows;
+            return (await backend.WithFileAsync(load.Rows, path => ApplyAsync(new(Insert(path), []), null, stop), stop)).Rows;
+
+            string Insert(string path) => LocalTimes.Within(settings.Zone, () => load.Insert(path));
         },
         cancellationToken);
 
@@ -181,7 +183,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             var translator = new Translator(statement, values, sources, views, login);
             try
             {
-                var translation = translator.Translate();
+                var translation = LocalTimes.Within(settings.Zone, translator.Translate);
                 statement.Types.Clear();
                 statement.Types.AddRange(translator.Types);
                 if (translation is null)
@@ -268,7 +270,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         warnings.Where(_ => warns).ToList().ForEach(warn);
         try
         {
-            return columns is null ? ResultSet.Read(arrow) : ResultSet.Read(arrow).As(columns);
+            var result = columns is null ? ResultSet.Read(arrow) : ResultSet.Read(arrow).As(columns);
+            return settings.Zone?.Show(result) ?? result;
         }
         catch (PgException)
         {

@@ -46,15 +46,18 @@ internal sealed record PgTime(long Microseconds)
 /// <summary>Microseconds since 2000-01-01. The least and greatest values are infinite.</summary>
 internal sealed record PgTimestamp(long Microseconds, bool IsUtc)
 {
+    /// <summary>The offset with which an instant is written as text.</summary>
+    public TimeSpan Offset { get; init; }
+
     public override string ToString()
     {
-        var (days, time) = Math.DivRem(Microseconds, TimeSpan.MicrosecondsPerDay);
+        var (days, time) = Math.DivRem(Microseconds + (long)Offset.TotalMicroseconds, TimeSpan.MicrosecondsPerDay);
         (days, time) = time < 0 ? (days - 1, time + TimeSpan.MicrosecondsPerDay) : (days, time);
         return Microseconds switch
         {
             long.MaxValue => "infinity",
             long.MinValue => "-infinity",
-            _ => new PgDate((int)days).With($" {new PgTime(time)}{(IsUtc ? "+00" : "")}"),
+            _ => new PgDate((int)days).With($" {new PgTime(time)}{(IsUtc ? SessionZone.TextOf(Offset) : "")}"),
         };
     }
 }

@@ -14,6 +14,12 @@ public class JdbcClient {
         same(true, connection.getWarnings().getMessage().contains("UTC, not Europe/Berlin"));
         same("public", connection.getSchema());
 
+        try (var local = DriverManager.getConnection(url.replace("/cluster?", "/postgresql?"), "any", args[1])) {
+            var late = local.prepareStatement("SELECT (TIMESTAMPTZ '2026-01-31 23:30:00+00')::date, CAST(? AS timestamptz)::text");
+            late.setTimestamp(1, Timestamp.valueOf("2026-07-01 00:30:00"));
+            same(List.of("2026-02-01,2026-07-01 00:30:00+02"), rows(late.executeQuery(), 1, 2));
+        }
+
         var catalog = connection.getMetaData();
         same(List.of("big_sales,TABLE", "cities,VIEW"), rows(catalog.getTables(null, null, "%", new String[] {"TABLE", "VIEW"}), 3, 4));
         same(List.of("id,int4,10,0", "city,text,2147483647,0", "price,numeric,10,2", "sold,date,13,0"),

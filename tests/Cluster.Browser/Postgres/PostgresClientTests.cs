@@ -148,9 +148,13 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
     public async Task Login_WithoutADevelopersToken_IsRefused(string token, string state) =>
         Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(token))).SqlState);
 
-    [LongFact]
-    public async Task Login_WithAChosenTimeZone_IsRefused() => Assert.Equal(
-        "0A000", (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(options: "Timezone=Asia/Tokyo"))).SqlState);
+    [LongTheory]
+    [InlineData("Timezone=Asia/Tokyo", "0A000")]
+    [InlineData("Database=postgresql;Timezone=Asia/Nowhere", "22023")]
+    [InlineData("Database=shop", "3D000")]
+    [InlineData("Database=", "3D000")]
+    public async Task Login_WithAZoneOrDatabaseThatIsNotThere_IsRefused(string options, string state) =>
+        Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(options: options))).SqlState);
 
     [LongestFact]
     public async Task Certificate_WhenReplaced_IsServedIfItIsUsable()

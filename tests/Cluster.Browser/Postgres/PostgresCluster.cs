@@ -77,8 +77,8 @@ public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
     /// <summary>Uses the cluster's own dashboard, which has no TLS and takes the secret in PGPASSWORD.</summary>
     private async Task ExecuteAsync(params string[] statements)
     {
-        await using var open = NpgsqlDataSource.Create(
-            $"Host=127.0.0.1;Port={Cluster.SqlPort};Username=any;GSS Encryption Mode=Disable;Timeout=120;Command Timeout=120");
+        await using var open = NpgsqlDataSource.Create($"Host=127.0.0.1;Port={Cluster.SqlPort};Username=any;Database=cluster;"
+            + "GSS Encryption Mode=Disable;Timeout=120;Command Timeout=120");
         foreach (var statement in statements)
         {
             await using var command = open.CreateCommand(statement);

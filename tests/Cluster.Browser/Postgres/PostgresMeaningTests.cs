@@ -23,6 +23,7 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
     [InlineData("copy")]
     [InlineData("cursors")]
     [InlineData("notices")]
+    [InlineData("zones")]
     [InlineData("catalog")]
     public Task Statements_HaveEqualResults(string check) => CheckAsync(check);
 
@@ -40,6 +41,11 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
 
     [LongestFact]
     public Task ManyRandomQueries_HaveEqualResults_OrFail() => CheckAsync("random", "2", "2000");
+
+    [LongestTheory]
+    [InlineData("Europe/Berlin")]
+    [InlineData("GMT+03:30")]
+    public Task RandomQueries_InATimeZone_HaveEqualResults_OrFail(string zone) => CheckAsync("random", "3", "400", zone, "SSSDVT");
 
     [LongTheory]
     [InlineData("CLUSTER_DRIVERS_PYTHON", "drivers.py")]

@@ -100,7 +100,8 @@ def check_odbc():
     import pyodbc
     if not (drivers := glob.glob("/usr/lib/*/odbc/psqlodbcw.so")):
         raise ModuleNotFoundError(name="odbc-postgresql")
-    connection = pyodbc.connect(driver=drivers[0], server="localhost", port=PORT, uid="any", pwd=TOKEN, sslmode="verify-full")
+    connection = pyodbc.connect(driver=drivers[0], server="localhost", port=PORT, database="cluster", uid="any", pwd=TOKEN,
+                                sslmode="verify-full")
     cursor = connection.cursor()
     same([("big_sales", "TABLE"), ("cities", "VIEW")], [(row.table_name, row.table_type) for row in cursor.tables()])
     same([("id", "int4"), ("city", "text"), ("price", "numeric"), ("sold", "date")],

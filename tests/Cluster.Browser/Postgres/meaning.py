@@ -169,6 +169,20 @@ update scratch set starts = starts + interval '1 hour', doc = '[]'::jsonb where 
 delete from scratch where starts > '12:00'
 """
 
+# These instants lie around midnight, and around the changes of Berlin's clocks.
+INSTANTS = """unnest('{2026-01-31 23:30+00, 2026-03-28 01:30+00, 2026-03-29 01:00+00, 2026-10-24 00:30+00, 2026-10-25 00:30+00,
+    2026-10-25 01:30:15.5+00, null}'::timestamptz[]) t order by t"""
+ZONED = """
+select t, array[t], t::text, t::date, date(t), t::timestamp, t::time, t::date::timestamptz, t::timestamp::text::timestamptz from ?
+select date_trunc('month', t), date_trunc('day', t), date_trunc('hour', t), extract(day from t), date_part('epoch', t) from ?
+select t + interval '1 day', t - interval '1 mon -2 hours', interval '24 hours' + t, age(t, '2026-01-01'), t > date '2026-02-01' from ?
+select to_char(t, 'YYYY-MM-DD HH24 OF TZH TZM'), t at time zone 'UTC', t::text::timestamptz, t - '2026-03-29', t || '' from ?
+select '2026-03-29 02:30'::timestamptz, '2026-10-25 02:30'::timestamptz, '2026-07-01Z'::timestamptz, 'infinity'::timestamptz::text
+select to_timestamp('2026-07-01 12', 'YYYY-MM-DD HH24'), current_date = now()::date, localtimestamp = now()::timestamp, age(current_date)
+select * from generate_series(date '2026-03-28', date '2026-03-31', interval '1 day') order by 1
+select * from generate_series(timestamptz '2026-10-25 01:00', '2026-10-25 04:00', '1 hour') order by 1
+"""
+
 # A question mark in INTERVALS stands for these rows. Two have the same length in different forms.
 LENGTHS = """(values (1, interval '1 day -06:30'), (2, interval '18 hours'), (3, interval '17:30'), (5, null),
     (4, interval '1 month -29 days -7 hours'), (6, interval '-1 day 44 hours')) s(id, span)"""
@@ -250,11 +264,12 @@ def expand(text, depth, kind):
     return re.sub(r"\b[INFTDSVBX]\b", expression, text)
 
 
-def check_random(seed, count):
+def check_random(seed, count, zone="UTC", types="IINNNFFTTDSVBBB"):
+    same(f"set time zone '{zone}'")
     random.seed(int(seed))
     wrong, refused, equal = [], [], 0
     for _ in range(int(count)):
-        query = expand(random.choice(QUERIES), random.choice([1, 1, 2, 2, 3]), random.choice("IINNNFFTTDSVBBB"))
+        query = expand(random.choice(QUERIES), random.choice([1, 1, 2, 2, 3]), random.choice(types))
         ours, real = answer(OURS, query), answer(REAL, query)
         equal += ours == real
         if isinstance(ours, Exception):
@@ -506,6 +521,33 @@ def check_cursors():
 
     both(read)
     assert answer(OURS, "fetch held").sqlstate == "34000"
+
+
+def check_zones():
+    def texts(connection):
+        result = connection.pgconn.exec_(query.replace("?", INSTANTS).encode())
+        assert result.ntuples, (query, result.error_message)
+        return [[result.get_value(row, column) for column in range(result.nfields)] for row in range(result.ntuples)]
+
+    def load(connection):
+        with connection.transaction(), connection.cursor().copy("copy scratch from stdin") as copy:
+            copy.write("2026-07-01 00:30\t2026-07-01\n2026-07-01 00:30+00\t\\N\n")
+        with connection.transaction():
+            connection.execute("insert into scratch values (%s, timestamptz '2026-01-31 23:30+00')", ["2026-01-01 00:30"])
+
+    for zone in "'Europe/Berlin'", "'GMT+03:30'":
+        same(f"set time zone {zone}")
+        for query in ZONED.strip().splitlines():
+            both(texts)
+    query = "select timestamptz '2026-01-31 23:30+00'"
+    for zone in "-7", "5.5", "'+02:00'", "interval '-03:30' hour to minute", "local", "'america/st_johns'":
+        same(f"set time zone {zone}")
+        both(lambda connection: (texts(connection), connection.info.parameter_status("TimeZone")))
+    same_error("set time zone 'Europe/Nowhere'")
+    same("create table scratch (at timestamptz, day date)")
+    both(load)
+    same("select * from scratch order by 1")
+    both(lambda one: psycopg.connect(URLS[one is REAL], options="-c timezone=Asia/Tokyo").execute(f"{query}::date").fetchone())
 
 
 def check_notices():

@@ -225,7 +225,7 @@ def check_pgcli():
     """Runs pgcli in a terminal, because only there does it ask the catalog for its completions."""
     import pty, select
     with tempfile.TemporaryDirectory() as home:
-        pathlib.Path(home, "config").write_text("[main]\nuse_local_timezone = False\nenable_pager = False\nkeyring = False\n")
+        pathlib.Path(home, "config").write_text("[main]\nenable_pager = False\nkeyring = False\n")
         terminal, child = pty.openpty()
         pgcli = subprocess.Popen(
             [sys.executable, "-m", "pgcli", "--pgclirc", f"{home}/config", URLS[0]], stdin=child, stdout=child, stderr=child,

@@ -26,6 +26,8 @@ internal sealed class FakeBackend : IPgBackend
         Failure is not null ? throw Failure
         : Task.FromResult(password == Password ? "ada" : throw new PgException(SqlState.WrongPassword, "Wrong."));
 
+    public TimeZoneInfo? FindZone(string name) => null;
+
     public bool Writes(string text) => text.Split(' ')[0] is "insert" or "copy";
 
     public async Task<(Stream Arrow, IReadOnlyList<string> Warnings)> QueryAsync(

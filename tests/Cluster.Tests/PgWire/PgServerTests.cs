@@ -36,7 +36,8 @@ public sealed class PgServerTests
     {
         using var client = new WireClient(_server);
 
-        Assert.Equal("vRRKZ", await client.AskAsync(Message(null, (3 << 16) + 2, "_pq_.x", "1", ""), Message('p', "secret")));
+        var startup = Message(null, (3 << 16) + 2, "_pq_.x", "1", "user", "cluster", "");
+        Assert.Equal("vRRKZ", await client.AskAsync(startup, Message('p', "secret")));
     }
 
     [Fact]

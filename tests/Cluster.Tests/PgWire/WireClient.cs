@@ -9,7 +9,7 @@ namespace Cluster.Tests.PgWire;
 /// <summary>Sends messages that drivers would not send, over loopback.</summary>
 internal sealed class WireClient : IDisposable
 {
-    public static readonly byte[] Startup = Message(null, 3 << 16, "user", "ada", "");
+    public static readonly byte[] Startup = Message(null, 3 << 16, "user", "ada", "database", "cluster", "");
     public static readonly byte[] Sync = Message('S');
 
     private readonly TcpClient _client = new(AddressFamily.InterNetwork) { NoDelay = true };
