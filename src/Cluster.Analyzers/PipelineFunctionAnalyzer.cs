@@ -150,7 +150,13 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
         }
 
         /// <summary>Whether a variable is declared inside the function, and is therefore not captured.</summary>
-        private bool IsOwn(ISymbol variable) => variable.DeclaringSyntaxReferences.Any(reference => _functions.Exists(function =>
-            reference.SyntaxTree == function.Syntax.SyntaxTree && function.Syntax.FullSpan.Contains(reference.Span)));
+        private bool IsOwn(ISymbol variable) => _functions.Exists(function => IsParameterIn(function, variable)
+            || variable.DeclaringSyntaxReferences.Any(reference =>
+                reference.SyntaxTree == function.Syntax.SyntaxTree && function.Syntax.FullSpan.Contains(reference.Span)));
+
+        /// <summary>The parameter that the compiler makes from a query's range variable has no declaration of its own.</summary>
+        private static bool IsParameterIn(IOperation function, ISymbol variable) => function.DescendantsAndSelf()
+            .OfType<IAnonymousFunctionOperation>()
+            .Any(lambda => SymbolEqualityComparer.Default.Equals(lambda.Symbol, variable.ContainingSymbol));
     }
 }

@@ -39,7 +39,8 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
     [InlineData("vic", 0, "42501")]
     public async Task BearerToken_AsAPostgresPassword_FollowsTheSameRule(string user, int hoursAgo, string state)
     {
-        await using var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={provider.SqlPort};Username=any;Database=cluster;Timeout=120;"
+        await using var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={provider.SqlPort};Username=any;Timeout=120;"
+            + "Database=cluster;"
             + $"GSS Encryption Mode=Disable;Password={await provider.TokenAsync(user, hoursAgo: hoursAgo)}");
 
         Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => connection.OpenAsync(Cancel))).SqlState);

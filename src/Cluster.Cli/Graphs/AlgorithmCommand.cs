@@ -47,7 +47,11 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         _table.AddTo(this);
     }
 
-    protected Option<string?> Weight { get; } = Column("--weight", "of the edges' weights. Default: every edge has the weight 1.");
+    protected Option<string?> Weight { get; } = Column(
+        "--weight", "of the edges' weights, or '' for none. Default: for paths, the column weight if there is one; otherwise none.");
+
+    /// <summary>Whether the algorithm uses a column named weight without being asked to.</summary>
+    protected virtual bool FindsWeight => false;
 
     protected Option<bool> Undirected { get; } = new("--undirected") { Description = "Each edge leads in both directions." };
 
@@ -97,7 +101,7 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         {
             From = context.Arguments.GetValue(_from),
             To = context.Arguments.GetValue(_to),
-            Weight = context.Arguments.GetValue(Weight),
+            Weight = context.Arguments.GetValue(Weight) ?? (FindsWeight ? null : ""),
             Undirected = context.Arguments.GetValue(Undirected),
             Format = _table.OptionsOf(context.Arguments),
         };

@@ -54,7 +54,7 @@ internal sealed class PageRankCommand : AlgorithmCommand<double>
     ];
 
     protected override GraphQuery<double> Query(Graph graph, ParseResult arguments) =>
-        graph.PageRank(arguments.GetValue(_damping), arguments.GetValue(_rounds), weighted: arguments.GetValue(Weight) is not null);
+        graph.PageRank(arguments.GetValue(_damping), arguments.GetValue(_rounds), weighted: arguments.GetValue(Weight) is [_, ..]);
 
     protected override string Summary(GraphResult<double> result) =>
         $"rounds: {result.Rounds:N0}{(result.HasConverged ? "" : ", not converged")}";
@@ -85,6 +85,8 @@ internal sealed class PathsCommand : AlgorithmCommand<double>
     }
 
     public override IReadOnlyList<string> Examples => ["cluster graph paths roads.csv --source Lisbon --weight km --undirected"];
+
+    protected override bool FindsWeight => true;
 
     protected override GraphQuery<double> Query(Graph graph, ParseResult arguments) =>
         graph.ShortestPaths(arguments.GetRequiredValue(_source));

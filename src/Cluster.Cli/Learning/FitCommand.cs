@@ -92,6 +92,8 @@ internal sealed class FitCommand : CliCommand
             ? (table, (await _table.ReadOtherAsync(context, connection.Client.Learning, path, cancellationToken)).DropMissing(target))
             : await _holdout.SplitAsync(context, table, target, choice, cancellationToken);
         var isClass = IsClass(context, all.Schema.Find(target), name);
+        var taskNote = TaskNote(all.Schema.Find(target), isClass, name);
+        context.WriteNote(taskNote);
         name ??= DefaultModel(context, features.Schema, target, isClass);
         var folds = context.Arguments.GetValue(_folds);
         var (trials, scored, model, score) = await FitProgress.ShowAsync(context, async progress =>
@@ -118,6 +120,7 @@ internal sealed class FitCommand : CliCommand
         {
             var document = FitDocument.From(trials[0].Name, model.Report, score) with
             {
+                TaskNote = taskNote,
                 Ranking = RankedModel.From(trials, metric),
                 Warnings = [.. warnings, .. PublishCommand.WarningsOf(published)],
             };
@@ -134,19 +137,25 @@ internal sealed class FitCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private bool IsClass(CommandContext context, TableColumn target, string? model)
+    /// <summary>Says which task the model has, and how to get the other one if the target allows it.</summary>
+    private static string TaskNote(TableColumn target, bool isClass, string? model)
     {
-        if (context.Arguments.GetValue(_task) is { } task)
-            return task == Classification;
-
         var canDoBoth = model is null || ModelPreset.IsClassifier(model, true) != ModelPreset.IsClassifier(model, false);
-        if (canDoBoth && ModelPreset.IsClass(target) && target is { Kind: ColumnKind.Number, Distinct: > 2 })
+        var (name, other) = (FitReport.Short(target.Name), canDoBoth ? $"--task {(isClass ? Regression : Classification)}" : null);
+        if (isClass)
         {
-            context.WriteNote(
-                $"the {target.Distinct} integers of '{FitReport.Short(target.Name)}' are classes; for a count, use --task {Regression}");
+            return $"{Classification}: the values of '{name}' are classes"
+                + (target.Kind == ColumnKind.Number ? $"; for a quantity, use {other ?? "another --model"}" : "");
         }
 
-        return ModelPreset.IsClass(target);
+        return $"{Regression}: the values of '{name}' are quantities; for codes or classes, use "
+            + (other is null ? "another --model" : target.HasFractions ? $"--category {name}" : other);
+    }
+
+    private bool IsClass(CommandContext context, TableColumn target, string? model)
+    {
+        var isWanted = context.Arguments.GetValue(_task) is { } task ? task == Classification : ModelPreset.IsClass(target);
+        return model is null ? isWanted : ModelPreset.IsClassifier(model, isWanted);
     }
 
     private static string DefaultModel(CommandContext context, TableSchema schema, string target, bool isClass)

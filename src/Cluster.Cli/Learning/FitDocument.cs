@@ -48,6 +48,12 @@ internal sealed record FitDocument(
     /// <summary>The cross-validated models, the best first; empty without <c>--folds</c> or <c>--model auto</c>.</summary>
     public IReadOnlyList<RankedModel> Ranking { get; init; } = [];
 
+    /// <inheritdoc cref="ModelReport.Task"/>
+    public string? Task { get; init; }
+
+    /// <summary>How the model treats its target, and the option that chooses the other task.</summary>
+    public string? TaskNote { get; init; }
+
     /// <inheritdoc cref="ModelScore.BaselineScore"/>
     public double? BaselineScore { get; init; }
 
@@ -76,6 +82,7 @@ internal sealed record FitDocument(
         report.Iterations,
         report.Warnings)
     {
+        Task = report.Task,
         BaselineScore = score.BaselineScore,
         BaselineLogLoss = score.BaselineLogLoss,
     };

@@ -1,8 +1,12 @@
+using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Matches a value to a category: true matches True, and 1067 matches 01067 unless the match is ambiguous.</summary>
+/// <summary>
+/// Matches a value to a category: true matches True, 1067 matches 01067, and an accent matches however it is composed, unless the match is
+/// ambiguous.
+/// </summary>
 internal sealed partial class CategoryMatch
 {
     private readonly Dictionary<string, int> _exact = [];
@@ -34,15 +38,17 @@ internal sealed partial class CategoryMatch
         {
             true => ["true", "True", "TRUE"],
             false => ["false", "False", "FALSE"],
+            string text when !Ascii.IsValid(text) => [text, Accents.Decomposed(text)],
             var digits => [$"{digits}", $"{digits}.0"],
         })
-        .Where(text => !_exact.ContainsKey(text));
+        .Except(_exact.Keys);
 
     // Only integers are compared numerically, and by their digits: versions 1.10 and 1.1 differ, and a double would merge long IDs.
     private static object? Meaning(string text) =>
         bool.TryParse(text, out var truth) ? truth
         : Integer().Match(text) is { Success: true } match ? match.Groups[1].Value + match.Groups[2].Value
-        : null;
+        : Ascii.IsValid(text) ? null
+        : Accents.Composed(text);
 
     [GeneratedRegex(@"^(-?)0*([1-9][0-9]*|0)(?:\.0+)?\z")]
     private static partial Regex Integer();

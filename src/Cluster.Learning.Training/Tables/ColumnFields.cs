@@ -59,7 +59,7 @@ internal sealed class ColumnLoader(SourceColumn column, int file, CsvSettings se
     private readonly FeatureText? _numbers = column.Kind == SourceColumnKind.Number ? column.Forms[file] : null;
 
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> _places =
-        column.Categories.Index().ToDictionary(pair => pair.Item, pair => pair.Index).GetAlternateLookup<ReadOnlySpan<char>>();
+        Accents.PlacesOf(column).GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>Returns false for a field that the column did not have when the table was read.</summary>
     public bool TryRead(ReadOnlySpan<byte> field, out double value)

@@ -108,7 +108,7 @@ internal sealed class SourceColumns
     {
         var kind = profile.Values is null ? SourceColumnKind.Text : SourceColumnKind.Category;
         string[] categories = [.. profile.Values?.Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>()];
-        return new SourceColumn(name, kind, profile.Missing, categories, profile.Values?.Count) { Warning = warning };
+        return Accents.Merge(new SourceColumn(name, kind, profile.Missing, categories, profile.Values?.Count) { Warning = warning });
     }
 
     private SourceColumn Decide(string name, int index, ColumnProfile profile)

@@ -108,6 +108,9 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
     /// <summary>Whether the strings are sentences, or the user has declared them as texts.</summary>
     public bool IsFreeText { get; init; }
 
+    /// <summary>The strings that <see cref="Accents.Merge"/> has taken out of the categories, or null.</summary>
+    public string[]? OtherSpellings { get; init; }
+
     /// <summary>Whether the numbers are days since 1970-01-01.</summary>
     public bool IsDate => Forms is [{ IsDate: true }, ..];
 

@@ -61,7 +61,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         var declared = DeclaredGraph.Of(source);
         return new EdgeTable(
             source with { Warnings = [.. source.Warnings, .. declared?.Warnings(options.Undirected) ?? []] }, [.. chunks], from, to,
-            options.Weight is { } weight ? ColumnOf(file, weight) : null, options.Undirected || declared is { Header.IsUndirected: true })
+            WeightOf(file, options.Weight, from, to), options.Undirected || declared is { Header.IsUndirected: true })
         {
             Declared = declared,
         };
@@ -121,6 +121,15 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         : throw new TableException(
             $"The table has the columns {string.Join(", ", file.Names)}. Name the two that hold the vertices (GraphOptions.From and To; "
             + "--from and --to)." + (file is CsvTableFile ? " If the first row is an edge, say so (HasHeader = false; --no-header)." : ""));
+
+    private static int? WeightOf(TableFile file, string? name, int from, int to)
+    {
+        if (name is not null)
+            return name.Length == 0 ? null : ColumnOf(file, name);
+
+        var usual = Array.FindIndex(file.Names, header => header.Equals("weight", StringComparison.OrdinalIgnoreCase));
+        return usual < 0 || usual == from || usual == to ? null : usual;
+    }
 
     private static int ColumnOf(TableFile file, string name) => ColumnNames.Find(name, file.Names, out var rival) is >= 0 and var column
         ? rival < 0 ? column : throw new TableException(

@@ -14,7 +14,9 @@ namespace Cluster.Silo.Graphs;
 /// <param name="HasWeights">Whether edges have weights.</param>
 /// <param name="Negative">Where the first negative weight is; null if there is none.</param>
 /// <param name="Inputs">The real names of the files that were read.</param>
-internal sealed record GraphLayout(long Edges, int Blocks, bool IsUndirected, bool HasWeights, string? Negative, string[] Inputs);
+/// <param name="WeightFault">Why the column named weight cannot be read, or null.</param>
+internal sealed record GraphLayout(
+    long Edges, int Blocks, bool IsUndirected, bool HasWeights, string? Negative, string[] Inputs, string? WeightFault);
 
 /// <summary>A graph's folder in the main store. Vertices and blocks are read through the silo's cache. Reads and writes block.</summary>
 internal sealed class GraphFiles(Guid id, LearningServices services, CancellationToken cancellationToken)

@@ -18,23 +18,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
     /// <summary>Sorting a block of this many edges takes about 100 MB.</summary>
     private const int LargeBlockEdges = 4 << 20;
 
-    public Task<ReadGraphResult> ReadAsync(ReadGraphTask task) => Task.Run(
-        async () =>
-        {
-            await new GraphFiles(Guid.Empty, services, cancellationToken).CheckWritableAsync();
-            var table = await EdgeTable.FindAsync(task, services, workers, cancellationToken);
-            var files = new GraphFiles(table.Source.Id, services, cancellationToken);
-            try
-            {
-                return await StoreAsync(table, files);
-            }
-            catch
-            {
-                await files.DeleteAsync("").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                throw;
-            }
-        },
-        cancellationToken);
+    public Task<ReadGraphResult> ReadAsync(ReadGraphTask task) => Task.Run(() => ReadAsync(task, null), cancellationToken);
 
     private static IEnumerable<string> WarningsOf(EdgeTable table, VertexTable vertices, EdgeRun[] runs, long incomplete)
     {
@@ -53,7 +37,28 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
             yield return $"Many IDs are integers, but '{other}' is not. All are read as strings, so 7, 07 and 7.0 are different vertices.";
     }
 
-    private async Task<ReadGraphResult> StoreAsync(EdgeTable table, GraphFiles files)
+    private async Task<ReadGraphResult> ReadAsync(ReadGraphTask task, string? weightFault)
+    {
+        await new GraphFiles(Guid.Empty, services, cancellationToken).CheckWritableAsync();
+        var table = await EdgeTable.FindAsync(task, services, workers, cancellationToken);
+        var files = new GraphFiles(table.Source.Id, services, cancellationToken);
+        try
+        {
+            return await StoreAsync(table, files, weightFault);
+        }
+        catch (Exception e)
+        {
+            await files.DeleteAsync("").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var hasUnnamedWeights = table.Weight is not null && task.Options.Weight is null;
+            if (e is not TableException || !hasUnnamedWeights)
+                throw;
+
+            // Only the algorithms that use these weights may fail for them. Any other fault occurs again.
+            return await ReadAsync(task with { Options = task.Options with { Weight = "" } }, e.Message);
+        }
+    }
+
+    private async Task<ReadGraphResult> StoreAsync(EdgeTable table, GraphFiles files, string? weightFault)
     {
         var source = table.Source;
         var weight = table.Weight is null
@@ -75,8 +80,8 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
 
         var (edges, negative) = (runs.Sum(run => run.Edges), runs.Select(run => run.Negative).OfType<string>().FirstOrDefault());
         var inputs = Array.ConvertAll(source.Files, file => FilePrediction.RealName(file.File.Path));
-        files.Write(
-            GraphFiles.LayoutName, new GraphLayout(edges, starts.Length - 1, table.IsUndirected, weight is not null, negative, inputs));
+        var layout = new GraphLayout(edges, starts.Length - 1, table.IsUndirected, weight is not null, negative, inputs, weightFault);
+        files.Write(GraphFiles.LayoutName, layout);
         return new ReadGraphResult(
             source.Id, vertices.Count, edges, [.. source.Warnings, .. WarningsOf(table, vertices, runs, source.Rows - edges)]);
     }

@@ -19,6 +19,8 @@ internal sealed record GraphRun(Guid Graph, GraphLayout Layout, string Algorithm
     public VertexProgram CreateProgram(GraphFiles files, PregelCode code)
     {
         var (algorithm, vertices) = (Parse(Algorithm), files.Vertices);
+        if (Layout.WeightFault is { } fault && (algorithm.Weighted || algorithm.Kind != GraphAlgorithmKind.PageRank))
+            throw new TableException($"{fault} To ignore the weights, give an empty name (GraphOptions.Weight, --weight).");
         if (algorithm.Weighted && !Layout.HasWeights)
             throw new TableException("The graph has no weights. Read it with GraphOptions.Weight.");
         if (Layout.Negative is { } place && (algorithm.Weighted || algorithm.Kind == GraphAlgorithmKind.Paths))

@@ -20,7 +20,10 @@ public sealed record GraphOptions
     [Id(1)]
     public string? To { get; init; }
 
-    /// <summary>Gets the column of the edges' weights. Without one, every edge has the weight 1.</summary>
+    /// <summary>
+    /// Gets the column of the edges' weights. The default is <c>weight</c>. Without such a column, or with an empty name, every edge has
+    /// the weight 1.
+    /// </summary>
     [Id(2)]
     public string? Weight { get; init; }
 

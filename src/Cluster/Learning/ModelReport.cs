@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cluster.Learning;
 
 /// <summary>Describes a trained model and its training run.</summary>
@@ -90,4 +92,14 @@ public sealed record ModelReport
     /// <summary>Gets the name of the column that held the weights of the training rows, or null.</summary>
     [Id(45)]
     public string? SampleWeight { get; init; }
+
+    /// <summary>Gets <c>classification</c> or <c>regression</c>, which the estimator decides. Null for a model without a target.</summary>
+    [JsonIgnore]
+    public string? Task => Target.Length == 0 ? null : Classes.Count > 0 ? "classification" : "regression";
+
+    /// <summary>Gets a note that says how the model treats its target, and how to choose the other task. Null without a target.</summary>
+    [JsonIgnore]
+    public string? TaskNote => Task is null ? null
+        : Classes.Count > 0 ? $"The values of '{Target}' are classes. For a quantity, use a regressor such as RandomForestRegressor."
+        : $"The values of '{Target}' are quantities. For codes or classes, use a classifier such as RandomForestClassifier.";
 }

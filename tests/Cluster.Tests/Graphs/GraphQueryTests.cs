@@ -50,6 +50,23 @@ public sealed class GraphQueryTests(GraphCluster cluster)
     }
 
     [Fact]
+    public async Task ColumnNamedWeight_IsFound_AndItsFaultsStopOnlyTheAlgorithmsThatUseIt()
+    {
+        const string Weighted = "source,target,Weight\na,b,1.5\nb,c,1\na,c,9\n";
+        await using var faulty = await cluster.ReadAsync(Weighted + "c,d,\n");
+
+        var (found, ignored) = (await DistanceAsync(), await DistanceAsync("--weight", ""));
+
+        Assert.Equal((2.5, 1.0), (found, ignored));
+        Assert.Equal(1, (await faulty.Triangles().RunAsync(cancellationToken: Token)).Count);
+        await FailsAsync(faulty.ShortestPaths("a").TopAsync(1, Token), "The weight in line 5");
+
+        async Task<double> DistanceAsync(params string[] options) =>
+            (await RunAsync(Weighted, ["paths", "--source", "a", "--json", .. options])).Document.GetProperty("top")[2]
+                .GetProperty("value").GetDouble();
+    }
+
+    [Fact]
     public async Task Query_ThatDoesNotSuitTheGraphOrItsFiles_IsRefused()
     {
         using var outside = new TemporaryFolder();

@@ -59,7 +59,7 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
     public async Task BadSettingsAndTables_AreRefused_WithTheCause()
     {
         var table = await ReadAsync("x,kind,y,lone,huge,gap,same", 100, i =>
-            $"{i},k{i % 5},{i / 50},{i / 99},{(i == 7 ? "1e50" : "1.5")},{(i == 3 ? "" : "2")},s");
+            $"{i},k{i % 5},{i / 50},{i / 99},{(i == 7 ? "1e50" : "1.5")},{(i == 3 ? "" : i % 2)},s");
         var regressor = new HistGradientBoostingRegressor();
         (Estimator Estimator, string Target, string Error)[] cases =
         [

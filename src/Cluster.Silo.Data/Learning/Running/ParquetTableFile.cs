@@ -65,7 +65,7 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
             if (columns[index].Kind == SourceColumnKind.Number)
                 return numbers ?? [.. Enumerable.Repeat(double.NaN, part.Range.Rows)];
             var texts = numbers is null ? Texts(group, field, settings)! : Texts(group, field, numbers);
-            var places = columns[index].Categories.Index().ToDictionary(category => category.Item, category => category.Index);
+            var places = Accents.PlacesOf(columns[index]);
             return texts.Select(text => text is null ? double.NaN : places[text]).ToArray();
         });
 

@@ -48,6 +48,10 @@ public sealed class PipelineFunctionAnalyzerTests
         "lines.Select(line => new Limit(line.Length, [line]) { Least = 4 }).Where(limit => { var own = new MemoryStream(); "
         + "return own.CanRead; })",
         null)]
+    [InlineData("_ = from line in lines select (line, from c in line group c by c % 2 into y select (y.Key, y.Count()))", null)]
+    [InlineData("_ = from line in lines let own = new MemoryStream() where own.CanRead select line", null)]
+    [InlineData("_ = from line in lines select (from c in line where stream.CanRead select c)", "The variable 'stream' cannot be sent")]
+    [InlineData("_ = from outer in new[] { stream } select lines.Where(_ => outer.CanRead)", "The variable 'outer' cannot be sent")]
     [InlineData("new[] { 1 }.Where(number => number > _least && stream.CanRead)", null)]
     public async Task Function_ThatCannotBeSent_IsMarked_WithTheRemedy(string body, string? expected)
     {

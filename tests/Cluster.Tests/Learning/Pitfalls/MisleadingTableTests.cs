@@ -48,6 +48,39 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
     public async Task Fit_SoundTable_HasNoWarning(string table, string target, string model) =>
         Assert.Equal("", Warnings(await FitAsync(LearningCluster.File($"{table}.csv"), $"--target {target} --model {model}")));
 
+    [LongTheory]
+    [InlineData("account", "regression: the values of 'account' are quantities; for codes or classes, use --task classification")]
+    [InlineData("account --task classification", "classification: the values of 'account' are classes; for a quantity, use --task")]
+    [InlineData("account --model ridge --task classification", "are quantities; for codes or classes, use another --model")]
+    [InlineData("city --model tree", "classification: the values of 'city' are classes", "'Oslo' and 'Oslo.' differ only in")]
+    [InlineData("one --task regression", "the same value in every row")]
+    [InlineData("word --model tree", "the same value in every row")]
+    [InlineData("none", "No row has a value in column 'none'")]
+    [InlineData("name", "100 different values in 100 rows")]
+    [InlineData("id --task classification", "100 different values in 100 rows", "--task regression")]
+    public async Task Fit_NamesItsTask_OrRefusesATargetThatTeachesNothing(string target, params string[] words)
+    {
+        var rows = Enumerable.Range(0, 100)
+            .Select(i => $"{i},n{i},{4000 + (100 * (i % 25))},7,w,,{(i == 9 ? "Oslo." : i % 2 == 0 ? "Oslo" : "Bern")}");
+
+        var run = await RunAsync(["fit", Write(rows.Prepend("id,name,account,one,word,none,city")), "--target", .. target.Split(' ')]);
+
+        Assert.All(words, word => Assert.Contains(word, run.Error));
+    }
+
+    [LongFact]
+    public async Task Accent_ComposedInTwoWays_IsOneCategoryAndClass()
+    {
+        var rows = Enumerable.Range(0, 40).Select(i => i % 2 == 0 ? "Bern,tea" : i % 8 == 1 ? "Malmo\u0308,cafe\u0301" : "Malmö,café");
+
+        var fitted = await FitAsync(Write(rows.Prepend("city,drink")), "--target drink --model tree --publish accents");
+
+        Assert.Equal(["city=Bern", "city=Malmö"], fitted.GetProperty("features").EnumerateArray().Select(name => name.GetString()));
+        Assert.Equal((2, "classification"), (fitted.GetProperty("classes").GetArrayLength(), fitted.GetProperty("task").GetString()));
+        var predicted = await RunAsync("predict", "accents", "city=Malmo\u0308");
+        Assert.Equal(("café", ""), (predicted.Output.Trim(), predicted.Error));
+    }
+
     [LongFact]
     public async Task RowNumber_IsReportedInTraining_AndOtherNumbersInPredictions()
     {

@@ -71,8 +71,8 @@ public sealed class DateTests(SharedLearningCluster shared) : TuningTest(shared)
     }
 
     [Fact]
-    public async Task Encoder_WithoutDates_IsRefused() =>
-        await AssertRefusedAsync("no column of dates", new Pipeline(new DateEncoder(), new Ridge()), await ReadAsync(Write("x,y", "1,2")));
+    public async Task Encoder_WithoutDates_IsRefused() => await AssertRefusedAsync(
+        "no column of dates", new Pipeline(new DateEncoder(), new Ridge()), await ReadAsync(Write("x,y", "1,2", "3,4")));
 
     [Fact]
     public async Task Encoder_DatesAboveATotal_NamesThatValue() => await AssertRefusedAsync(

@@ -103,7 +103,7 @@ internal static class TrainingWarnings
         .Concat(columns.SelectMany(
             column => Alike(column.Categories).Take(1), (column, names) => $"In column '{column.Name}', the categories {names}")
             .Take(MaxColumns))
-        .Select(subject => $"{subject} differ only in case or spaces, and the model keeps them apart. "
+        .Select(subject => $"{subject} differ only in case, spaces or a final point, and the model keeps them apart. "
             + "If they mean the same, correct the table, or use lower(trim(...)) in a query.");
 
     /// <summary>Describes losses that end far above their minimum; otherwise returns null.</summary>
@@ -111,7 +111,8 @@ internal static class TrainingWarnings
         ? FormattableString.Invariant($"The training has diverged: its loss rose from {losses.Min():G3} to {last:G3}.")
         : null;
 
-    private static IEnumerable<string> Alike(string[] names) => names.GroupBy(name => name.Trim(), StringComparer.OrdinalIgnoreCase)
+    private static IEnumerable<string> Alike(string[] names) => names
+        .GroupBy(name => name.Trim().TrimEnd('.'), StringComparer.OrdinalIgnoreCase)
         .Where(same => same.Count() > 1).Select(same => $"'{string.Join("' and '", same)}'");
 
     /// <summary>The percentage of sampled rows whose category the encoder omits, or that no split can use.</summary>

@@ -34,7 +34,9 @@ internal sealed record ManyCategories(TableSource Source, int Column) : Work
             }
 
             SourceColumn[] columns = [.. source.Columns];
-            columns[index] = column with { Kind = SourceColumnKind.Category, Categories = [.. found.Values.Order(StringComparer.Ordinal)] };
+            columns[index] = Accents.Merge(
+                column with { Kind = SourceColumnKind.Category, Categories = [.. found.Values.Order(StringComparer.Ordinal)] });
+
             // The cached blocks of the table lack this column. All tasks that add it share the new ones.
             var id = SHA256.HashData([.. source.Id.ToByteArray(), .. MemoryMarshal.AsBytes<int>([index])]);
             source = source with { Id = new Guid(id.AsSpan(0, 16)), Columns = columns };

@@ -8,6 +8,9 @@ namespace Cluster.Learning.Running;
 /// <summary>Fits a pipeline: finds the target, prepares the features, trains the estimator and writes the model.</summary>
 internal sealed class Fitting(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
 {
+    /// <summary>In fewer rows, a different class in each does not show that the column holds names or IDs.</summary>
+    private const int FewRows = 10;
+
     public async Task<FitResult> FitAsync(FitTask task)
     {
         var steps = task.Estimator is Pipeline pipeline ? pipeline.Steps : [task.Estimator];
@@ -112,6 +115,13 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
                 ? $"Column '{column.Name}' has more than {ColumnProfile.MaxCategories:N0} different strings and cannot be predicted."
                 : $"Column '{column.Name}' has no values and cannot be predicted.");
         }
+        if (column.Distinct == 1)
+        {
+            var value = column.Categories is [var only] ? $" ('{only}')" : "";
+            throw new TableException(
+                $"Column '{column.Name}' has the same value in every row that has one{value}, so nothing can be learned. "
+                + $"Give rows of at least two {(isClassifier ? "classes" : "values")}, or choose another target.");
+        }
         if (!isClassifier)
         {
             return column.Kind == SourceColumnKind.Number
@@ -121,7 +131,10 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
                     + $"Use a classifier, such as LogisticRegression or RandomForestClassifier.");
         }
         if (column.Kind == SourceColumnKind.Category)
+        {
+            ThrowIfClassesNeverRepeat(source, column);
             return (new TargetColumn(index, null, null, column.Categories.Length), column.Categories);
+        }
 
         learner.Step = "classes";
         var counts = await learner.TrainAsync(workers, new ClassesPass(), learner.View(table, new Preparation([index], []), null));
@@ -138,7 +151,20 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
                 $"Column '{column.Name}' has numbers such as {Scores.Text(values[fraction])}, which are not classes. Use a regression, "
                 + "such as Ridge or RandomForestRegressor, or name the column in TableOptions.Categories (--category).");
         }
+        ThrowIfClassesNeverRepeat(source, column);
         return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);
+    }
+
+    private static void ThrowIfClassesNeverRepeat(TableSource source, SourceColumn column)
+    {
+        var rows = source.Rows - column.Missing;
+        if (rows >= FewRows && column.Distinct > 0.9 * rows)
+        {
+            throw new TableException(
+                $"Column '{column.Name}' has {column.Distinct:N0} different values in {rows:N0} rows, like names or IDs, so no class can "
+                + "be learned. Choose another target"
+                + (column.Kind == SourceColumnKind.Number ? ", or use a regression if it is a quantity (--task regression)." : "."));
+        }
     }
 
     private Task<(Preparation, string[])> PrepareAsync(
