@@ -1,5 +1,5 @@
 # What .ci/run and .ci/full share. Sourced by them, from the repository's root.
-export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 ASPIRE_CLI_TELEMETRY_OPTOUT=1
 # Compilers and tests spend much of their time in the JIT, which these two features slow down.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 results=$(mktemp -d)

@@ -35,7 +35,7 @@ public sealed class ApiTests(RunningCluster cluster)
         var job = started.Headers.Location!;
 
         var lines = (await cluster.Http.GetStringAsync($"{job}/watch", Cancel)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal("Succeeded", JsonDocument.Parse(lines[^1]).RootElement.GetProperty("state").GetString());
+        Assert.Equal("Succeeded", JsonElement.Parse(lines[^1]).GetProperty("state").GetString());
         var result = await cluster.Http.GetFromJsonAsync<JsonElement>($"{job}/result", Cancel);
         Assert.Equal(most.Key, result.GetProperty("top")[0].GetProperty("key").GetString());
         Assert.Equal(most.Count(), result.GetProperty("top")[0].GetProperty("value").GetInt64());
@@ -150,7 +150,7 @@ public sealed class ApiTests(RunningCluster cluster)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         Assert.InRange(lines.Length, 1, 5);
-        Assert.All(lines, line => Assert.Equal("silo-1", JsonDocument.Parse(line).RootElement.GetProperty("resource").GetString()));
+        Assert.All(lines, line => Assert.Equal("silo-1", JsonElement.Parse(line).GetProperty("resource").GetString()));
     }
 
     [Theory]

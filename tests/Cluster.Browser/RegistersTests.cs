@@ -292,7 +292,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
             if (line.StartsWith("id: ", StringComparison.Ordinal))
                 id = line["id: ".Length..];
             else if (line.StartsWith("data: ", StringComparison.Ordinal))
-                value = JsonDocument.Parse(line["data: ".Length..]).RootElement.GetProperty("value").GetString();
+                value = JsonElement.Parse(line["data: ".Length..]).GetProperty("value").GetString();
         }
 
         return (id, value);

@@ -25,12 +25,12 @@ public sealed class SqlApiTests(RunningCluster cluster)
         var rows = await RunAsync(request);
         Assert.Equal("application/x-ndjson", rows.Content.Headers.ContentType?.MediaType);
         Assert.Equal("false", Assert.Single(rows.Headers.GetValues("Sql-More-Rows")));
-        var plan = JsonDocument.Parse(Assert.Single(rows.Headers.GetValues("Sql-Plan"))).RootElement;
+        var plan = JsonElement.Parse(Assert.Single(rows.Headers.GetValues("Sql-Plan")));
         Assert.Equal(
             ("One silo ran the query: none of its tables has 64 MiB that can be divided.", 1),
             (plan.GetProperty("reason").GetString(), plan.GetProperty("silos").GetArrayLength()));
         var lines = (await rows.Content.ReadAsStringAsync(Cancel)).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => JsonDocument.Parse(line).RootElement).ToList();
+            .Select(line => JsonElement.Parse(line)).ToList();
         Assert.Equal([("Oslo", 3, "'; \"x\""), ("Rome", 8, "'; \"x\"")], lines.Select(
             row => (row.GetProperty("city").GetString(), row.GetProperty("price").GetInt32(), row.GetProperty("note").GetString())));
 

@@ -79,6 +79,3 @@ public sealed class SharedLearningCluster : IAsyncLifetime
 
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 }
-
-[CollectionDefinition(nameof(SharedLearningCluster))]
-public sealed class SharedLearningClusterCollection : ICollectionFixture<SharedLearningCluster>;

@@ -66,7 +66,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
     {
         var (exitCode, output, error) = await RunAsync([.. args, "--json"]);
         Assert.True(exitCode == 0, $"{string.Join(' ', args)} ended with {exitCode}: {error}");
-        return JsonDocument.Parse(output).RootElement;
+        return JsonElement.Parse(output);
     }
 
     /// <summary>The processes whose command line or environment names this folder.</summary>

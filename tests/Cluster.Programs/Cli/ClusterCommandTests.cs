@@ -132,7 +132,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         while (await up.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask()
             .WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line)
         {
-            var resource = JsonDocument.Parse(line).RootElement;
+            var resource = JsonElement.Parse(line);
             if (resource.GetProperty("name").GetString() == "dashboard" && resource.GetProperty("state").GetString() == "Running")
                 break;
         }

@@ -43,10 +43,10 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
     }
 
     /// <summary>Parses stdout as a single JSON document.</summary>
-    public JsonElement Document => JsonDocument.Parse(Output).RootElement;
+    public JsonElement Document => JsonElement.Parse(Output);
 
     /// <summary>Parses the error that a failed command writes to stderr with <c>--json</c>.</summary>
-    public JsonElement ErrorDetail => JsonDocument.Parse(Error).RootElement.GetProperty("error");
+    public JsonElement ErrorDetail => JsonElement.Parse(Error).GetProperty("error");
 
     /// <summary>The generated <c>ToString</c> would parse both streams and throw on the empty one.</summary>
     public override string ToString() => $"exit code {ExitCode}: {Output}{Error}";

@@ -77,7 +77,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
 
         Assert.Contains("[red]No[/] seat [3].", (await RunAsync("saga", "show", "cli-7")).Output, StringComparison.Ordinal);
         Assert.Contains("[red]No[/] seat [3].", history.Output, StringComparison.Ordinal);
-        Assert.Equal("cli-7", JsonDocument.Parse(runs[0].GetProperty("input").GetString()!).RootElement.GetProperty("script").GetString());
+        Assert.Equal("cli-7", JsonElement.Parse(runs[0].GetProperty("input").GetString()!).GetProperty("script").GetString());
         Assert.Contains("cli-7 ", back.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("cli-77", back.Output, StringComparison.Ordinal);
         Assert.Contains("No saga matches", none.Output, StringComparison.Ordinal);

@@ -6,7 +6,7 @@ namespace Cluster.Tests.Data;
 public sealed class KeyTableTests
 {
     private static readonly Gen<byte[]> Keys = Gen.OneOf(
-        Gen.OneOfConst<byte>(0, 1, 0x61).Array[0, 10], Gen.Byte.Array[0, 40], Gen.OneOfConst<byte>(0x61).Array[7, 18]);
+        Gen.OneOf<byte>(0, 1, 0x61).Array[0, 10], Gen.Byte.Array[0, 40], Gen.OneOf<byte>(0x61).Array[7, 18]);
 
     [Fact]
     public void GetOrAdd_OfAnyKeys_HoldsWhatADictionaryHolds() => Keys.Array[0, 3000].Sample(

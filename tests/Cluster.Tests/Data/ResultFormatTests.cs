@@ -27,7 +27,7 @@ public sealed class ResultFormatTests
         Assert.Equal(
             "[\n{\"key\":\"\\\"\\\\\\u000a\u007Fé\uFFFD\",\"value\":3},\n{\"key\":\"b\",\"value\":-9223372036854775808}\n]\n",
             Encoding.UTF8.GetString(json));
-        Assert.Equal("\"\\\n\u007Fé\uFFFD", JsonDocument.Parse(json).RootElement[0].GetProperty("key").GetString());
+        Assert.Equal("\"\\\n\u007Fé\uFFFD", JsonElement.Parse(json)[0].GetProperty("key").GetString());
     }
 
     [Fact]

@@ -85,8 +85,8 @@ public sealed class TextFormatTests : IDisposable
     [LongestFact]
     public void Text_InAnyEncoding_IsCountedAlike_WhateverTheSplits()
     {
-        var word = Gen.OneOfConst("a", "the", "é", "ß", "word", "\u0A0A", "詩", "\n", "\n", "\r\n", "  ");
-        var encoding = Gen.OneOfConst("utf-8", "utf-16", "utf-16BE", "utf-32", "utf-32BE", "gb18030");
+        var word = Gen.OneOf("a", "the", "é", "ß", "word", "\u0A0A", "詩", "\n", "\n", "\r\n", "  ");
+        var encoding = Gen.OneOf("utf-8", "utf-16", "utf-16BE", "utf-32", "utf-32BE", "gb18030");
         Gen.Select(word.Array[0, 60], encoding, Gen.Int[1, 60], Gen.Enum<WordDefinition>(), Gen.Bool).Sample(
             (words, name, splitBytes, definition, isMarked) =>
             {

@@ -37,8 +37,8 @@ public sealed class TextTests
     public void Bytes_InReadsOfAnyLength_AreRefusedAtTheFirstInvalidLine()
     {
         var piece = Gen.Frequency(
-            (20, Gen.OneOfConst("61", "0A", "C3A9", "E8A9A9", "F09F9880", "EFBFBF")),
-            (1, Gen.OneOfConst("00", "C3", "F09F98", "A9", "FF")));
+            (20, Gen.OneOf("61", "0A", "C3A9", "E8A9A9", "F09F9880", "EFBFBF")),
+            (1, Gen.OneOf("00", "C3", "F09F98", "A9", "FF")));
         Gen.Select(piece.Array[0, 20], Gen.Int[1, 9]).Sample((pieces, step) =>
         {
             var file = Convert.FromHexString("61" + string.Concat(pieces));

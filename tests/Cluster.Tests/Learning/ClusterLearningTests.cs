@@ -116,3 +116,6 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
             (await Assert.ThrowsAsync<LearningFailedException>(() => Learning.ReadAsync(folder.Path, cancellationToken: Token))).Message);
     }
 }
+
+[CollectionDefinition(nameof(SharedLearningCluster))]
+public sealed class SharedLearningClusterCollection : ICollectionFixture<SharedLearningCluster>;

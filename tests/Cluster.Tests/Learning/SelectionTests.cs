@@ -7,7 +7,7 @@ namespace Cluster.Tests.Learning;
 [Collection(nameof(SharedLearningCluster))]
 public sealed class SelectionTests(SharedLearningCluster shared)
 {
-    private static readonly JsonElement Golden = JsonDocument.Parse(File.ReadAllText(LearningCluster.File("selection.json"))).RootElement;
+    private static readonly JsonElement Golden = JsonElement.Parse(File.ReadAllText(LearningCluster.File("selection.json")));
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

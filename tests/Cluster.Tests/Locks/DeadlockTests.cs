@@ -121,7 +121,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
             await using var beside = await b.AcquireAsync("beside", Token);
             await using var upgradeable = await upgrader.AcquireUpgradeableReadLockAsync(cancellationToken: Token);
             holds.SetResult();
-            while (!(await b.WaitsAsync("beside", Token)).Any())
+            while (await b.WaitsAsync("beside", Token) is { Count: 0 })
                 await Task.Delay(10, Token);
             var failure = await Record.ExceptionAsync(async () => await upgradeable.UpgradeToWriteLockAsync(cancellationToken: Token));
             if (failure is not null)

@@ -13,7 +13,7 @@ public sealed class SessionTokenTests
 
     [Fact]
     public void Token_AsTextAndBack_IsTheSame() =>
-        Gen.Select(Gen.OneOfConst("a", "b/c", "ü"), Versions).Array[0, 20].Sample(seen =>
+        Gen.Select(Gen.OneOf("a", "b/c", "ü"), Versions).Array[0, 20].Sample(seen =>
         {
             var token = seen.Aggregate(SessionToken.Empty, (current, entry) => current.With(entry.Item1, entry.Item2));
             var again = SessionToken.Parse(token.ToString());

@@ -77,7 +77,7 @@ public sealed class SagaHistoryTests(SagaCluster cluster)
     }
 
     private static List<string?> Notes(string json) =>
-        [.. JsonDocument.Parse(json).RootElement.GetProperty("notes").EnumerateArray().Select(note => note.GetString())];
+        [.. JsonElement.Parse(json).GetProperty("notes").EnumerateArray().Select(note => note.GetString())];
 
     private static (string Id, Script Script) New()
     {

@@ -56,7 +56,7 @@ public sealed class SagaStateFormTests
     [Fact]
     public void Schema_NamesTypesAndValues()
     {
-        var properties = JsonDocument.Parse(SagaStateForm.Of(typeof(Order)).Schema!).RootElement.GetProperty("properties");
+        var properties = JsonElement.Parse(SagaStateForm.Of(typeof(Order)).Schema!).GetProperty("properties");
 
         Assert.Equal("integer", properties.GetProperty("count").GetProperty("type").GetString());
         Assert.Equal(

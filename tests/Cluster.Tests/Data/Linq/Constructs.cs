@@ -139,7 +139,7 @@ internal static class Constructs
         // Types between operators.
         new("", "", """.Select(x => Regex.Match(x, "1")).Where(m => m.Success).Select(m => m.Value)"""),
         new("", "", """.Select(x => new { x, Node = JsonNode.Parse(x), Uri = new Uri("a://b/" + x) }).Select(a => $"{a.Node}{a.Uri}")"""),
-        new("", "", ".Select(x => JsonDocument.Parse(x).RootElement).Where(e => e.GetInt32() > 7).Select(e => e.GetRawText())"),
+        new("", "", ".Select(x => JsonElement.Parse(x)).Where(e => e.GetInt32() > 7).Select(e => e.GetRawText())"),
         new("", "", """.SelectMany(x => Regex.Matches(x, ".")).GroupBy(m => m.Index).Select(g => g.Count())"""),
         new("", "", ".Select(x => new int[x.Length, 2]).Select(grid => (object)grid.Length).Select(n => (int)n)"),
         new("", "", """.Select(x => Regex.Match(x, "1")).OrderBy(m => m.Value).Select(m => m.Value)""", "The type Match, which"),

@@ -14,7 +14,7 @@ public sealed class RoundTripTests : IDisposable
     private const int Seeds = 60;
     private const int MaxLineBytes = 1 << 20;
 
-    private static readonly Gen<string> Texts = Gen.OneOfConst(
+    private static readonly Gen<string> Texts = Gen.OneOf(
         "a", " ", ",", ";", "|", "\t", "\"", "\n", "\r", "\r\n", "'", "=", "-", "NA", "null", "1.234", "name",
         "\\", "\u00A0", "\u00E9", "\U0001F600")
         .Array[0, 3].Select(parts => string.Concat(parts));
@@ -23,7 +23,7 @@ public sealed class RoundTripTests : IDisposable
 
     private static readonly Gen<DateTime> Times = Gen.Select(
         Gen.Long[TimeSpan.TicksPerDay, DateTime.MaxValue.Ticks - TimeSpan.TicksPerDay],
-        Gen.OneOfConst(DateTimeKind.Utc, DateTimeKind.Unspecified),
+        Gen.OneOf(DateTimeKind.Utc, DateTimeKind.Unspecified),
         (ticks, kind) => new DateTime(ticks, kind));
 
     private readonly TemporaryFolder _folder = new();

@@ -42,7 +42,7 @@ public sealed class WordCountCoreTests : IDisposable
     public void Count_OfAnyBytes_DoesNotDependOnSplitsAndPartitions()
     {
         var file = Path.Combine(_folder, "any");
-        var line = Gen.OneOfConst<byte>(0x20, 0x0A, 0x0D, 0x09, 0x61, 0x62, 0xC2, 0x85, 0xA0, 0xE3, 0x80, 0xFF).Array[0, 200];
+        var line = Gen.OneOf<byte>(0x20, 0x0A, 0x0D, 0x09, 0x61, 0x62, 0xC2, 0x85, 0xA0, 0xE3, 0x80, 0xFF).Array[0, 200];
         Gen.Select(line, Gen.Int[1, 60], Gen.Int[1, 5], Gen.Enum<WordDefinition>()).Sample(
             (bytes, splitBytes, partitions, words) =>
             {

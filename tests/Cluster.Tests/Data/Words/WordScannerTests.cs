@@ -20,7 +20,7 @@ public sealed class WordScannerTests
     [InlineData(WordDefinition.Unicode)]
     [InlineData(WordDefinition.Space)]
     public void Scan_OfText_FindsWhatTheModelFinds(WordDefinition words) =>
-        Gen.OneOfConst(Pieces).Array[0, 150].Sample(pieces => Check(Encoding.UTF8.GetBytes(string.Concat(pieces)), words), iter: 2000);
+        Gen.OneOf(Pieces).Array[0, 150].Sample(pieces => Check(Encoding.UTF8.GetBytes(string.Concat(pieces)), words), iter: 2000);
 
     [LongTheory]
     [InlineData(WordDefinition.Ascii)]
@@ -28,7 +28,7 @@ public sealed class WordScannerTests
     [InlineData(WordDefinition.Space)]
     public void Scan_OfAnyBytes_FindsWhatTheModelFinds(WordDefinition words)
     {
-        var bytes = Gen.OneOfConst<byte>(
+        var bytes = Gen.OneOf<byte>(
             0x20, 0x0A, 0x0D, 0x1C, 0x41, 0x80, 0x81, 0x85, 0x8A, 0x9A, 0x9F, 0xA0, 0xA8, 0xAF, 0xC2, 0xE1, 0xE2, 0xE3, 0xF0, 0xFF);
         bytes.Array[0, 300].Sample(text => Check(text, words), iter: 4000);
     }

@@ -18,7 +18,7 @@ public sealed class ConvergentCodecTests
             ConvergentState.Of(Counter.Empty), (state, add) => state.Merge(ConvergentState.Of(state.Counter!.Add(add.Item1, add.Item2)))));
 
     private static readonly Gen<ConvergentState> Maps =
-        Gen.Select(Gen.Long[1, 3], Gen.OneOfConst("", "a", "ü"), Gen.Byte.Array[0, 5], Gen.Bool).Array[0, 12].Select(changes =>
+        Gen.Select(Gen.Long[1, 3], Gen.OneOf("", "a", "ü"), Gen.Byte.Array[0, 5], Gen.Bool).Array[0, 12].Select(changes =>
             changes.Aggregate(
                 ConvergentState.Of(ObservedRemoveMap<string, byte[]>.Empty), (state, change) => state.Merge(ConvergentState.Of(
                     change.Item4 ? state.Map!.Remove(change.Item2) : state.Map!.Put(change.Item1, change.Item2, change.Item3)))));
