@@ -88,7 +88,7 @@ internal sealed class PackedLibraries(string folder)
     }
 
     /// <summary>A package of others has its version after a slash.</summary>
-    private static string ReferenceTo(string package) => package.Split('/') is [var name, var version]
+    private string ReferenceTo(string package) => package.Split('/') is [var name, var version]
         ? $"<PackageReference Include='{name}' Version='{version}' />"
         : $"<PackageReference Include='{package}' Version='{Version}' />";
 
