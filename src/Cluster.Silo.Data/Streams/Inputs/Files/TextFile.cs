@@ -217,14 +217,26 @@ internal sealed partial class TextFile : IDisposable
         const int NoEntry = 2;
         const int NotPermitted = 1;
         const int NoAccess = 13;
+        const int SetFlags = 4;
         var descriptor = OpenDescriptor(path, ClosedInChildrenAndNoWaiting);
-        return descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Marshal.GetLastPInvokeError() switch
+        var file = descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Marshal.GetLastPInvokeError() switch
         {
             NoEntry => new FileNotFoundException(null, path),
             NotPermitted or NoAccess => new UnauthorizedAccessException(),
             var error => new IOException(Marshal.GetPInvokeErrorMessage(error)),
         };
+
+        // .NET ignores the offset of a read as long as O_NONBLOCK is set.
+        if (FileStatus.Of(file) is not { IsRegular: false } && Control(descriptor, SetFlags, 0) == 0)
+            return file;
+
+        file.Dispose();
+        throw new IOException("It is not a regular file.");
     }
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Control(int descriptor, int command, int argument);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
