@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Numerics;
 using System.Reflection;
+using Cluster.Data.Pipelines;
 using Orleans.Serialization;
 
 namespace Cluster.Shapes;
@@ -89,8 +90,8 @@ internal static class SimpleTypes
         where TFrom : INumber<TFrom>
         where TTo : INumber<TTo>
     {
-        var converted = TTo.CreateChecked(number);
-        return TFrom.CreateChecked(converted).Equals(number)
+        var converted = NumberConversion.To<TFrom, TTo>(number);
+        return NumberConversion.To<TTo, TFrom>(converted).Equals(number)
             ? converted
             : throw new OverflowException($"{typeof(TTo).Name} cannot represent {number.ToString(null, CultureInfo.InvariantCulture)}.");
     }

@@ -80,7 +80,12 @@ internal static class CellValue
         if (value is BigInteger big)
             value = target == typeof(double) || target == typeof(float) ? (double)big : (decimal)big;
 
-        var converted = Convert.ChangeType(value, target, CultureInfo.InvariantCulture);
+        var converted = value switch
+        {
+            double number when target == typeof(decimal) => NumberConversion.To<double, decimal>(number),
+            float number when target == typeof(decimal) => NumberConversion.To<float, decimal>(number),
+            _ => Convert.ChangeType(value, target, CultureInfo.InvariantCulture),
+        };
         if (converted is 0m or 0f)
             SmallNumbers.Kept(0, Convert.ToString(value, CultureInfo.InvariantCulture));
 

@@ -1,4 +1,5 @@
 using Cluster.Silo.Tables;
+using Cluster.Sql;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Tables;
@@ -84,6 +85,19 @@ public sealed class TableMaintenanceTests(TableSilos silos) : TableTest
         Assert.Equal(1, (await silos.ReadAsync(Name)).Rows);
     }
 
+    [LongFact]
+    public async Task Compact_DecimalsThatAreStoredAsIntegers_KeepsEachDigit()
+    {
+        Price[] prices = [new(-2.99m, 123456789012.345678m), new(null, 0.000001m)];
+        await silos.Client.Sql.ExecuteAsync(SqlQuery.FromText($"CREATE TABLE {Name} (Short DECIMAL(9,2), Long DECIMAL(18,6))"), Token);
+        foreach (var price in prices)
+            await silos.WriteAsync(Name, WriteMode.Append, [price]);
+
+        Assert.Equal((2, 1), await silos.Get<TableMaintenance>().CompactAsync(Name, DataFileWriter.MergeAsync, Token));
+
+        Assert.Equal(prices, await silos.Client.Sql.QueryAsync<Price>(SqlQuery.FromText($"FROM {Name} ORDER BY Long DESC"), Token));
+    }
+
     private Task<(int, int)> CompactBesideAsync(WriteMode mode) => silos.Get<TableMaintenance>(1).CompactAsync(
         Name,
         async (table, files, token) =>
@@ -94,4 +108,6 @@ public sealed class TableMaintenanceTests(TableSilos silos) : TableTest
         Token);
 
     private T After<T>(int days) => silos.Create<T>(new FakeTimeProvider(DateTimeOffset.UtcNow.AddDays(days)));
+
+    private sealed record Price(decimal? Short, decimal Long);
 }

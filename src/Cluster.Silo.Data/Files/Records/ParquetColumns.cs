@@ -106,7 +106,10 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
 
     private bool IsOptional => column.MaxDefinitionLevel > 0;
 
-    public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken)
+    public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken) =>
+        LoadAsync(group, cancellationToken).GetAwaiter().GetResult();
+
+    public async Task LoadAsync(ParquetRowGroupReader group, CancellationToken cancellationToken)
     {
         if (typeof(TStored) == typeof(bool))
             ThrowIfRuns(group.GetMetadata(column)!.MetaData!);
@@ -118,9 +121,11 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
             _levels = IsOptional ? new int[rows] : [];
         }
 
-        group.ReadRawAsync(
-            column, _values.AsMemory(0, rows), IsOptional ? _levels.AsMemory(0, rows) : (Memory<int>?)null, null, cancellationToken)
-            .AsTask().GetAwaiter().GetResult();
+        var levels = IsOptional ? _levels.AsMemory(0, rows) : (Memory<int>?)null;
+        var reading = column is DecimalDataField number && _values is decimal[] decimals
+            ? ParquetDecimals.ReadAsync(group, number, decimals.AsMemory(0, rows), levels, cancellationToken)
+            : group.ReadRawAsync(column, _values.AsMemory(0, rows), levels, null, cancellationToken);
+        await reading.ConfigureAwait(false);
         if (IsOptional)
         {
             // Nulls are not stored. Move each value to its row, starting from the end.
@@ -280,7 +285,9 @@ internal static class ParquetColumns
     private static Func<TFrom, TTo> AsNumber<TFrom, TTo>()
         where TFrom : struct, INumber<TFrom>
         where TTo : struct, INumber<TTo> => number =>
-            TTo.CreateChecked(number) is var value && (!TTo.IsZero(value) || TFrom.IsZero(number)) ? value : throw new OverflowException();
+            NumberConversion.To<TFrom, TTo>(number) is var value && (!TTo.IsZero(value) || TFrom.IsZero(number))
+                ? value
+                : throw new OverflowException();
 
     private static Func<ReadOnlyMemory<char>, T> AsEnum<T>()
         where T : struct, Enum

@@ -86,12 +86,15 @@ internal sealed class ColumnBuffer<TStored>(TableColumn column, DataField descri
 
     public override async Task<long> AddAsync(ParquetRowGroupReader group, DataField? source, CancellationToken cancellationToken)
     {
-        var values = new TStored?[group.RowCount];
-        if (source is not null)
-            await group.ReadAsync<TStored>(source, values.AsMemory(), cancellationToken: cancellationToken);
+        var rows = Enumerable.Range(0, (int)group.RowCount);
+        if (source is null)
+            return rows.Sum(_ => Add(null));
 
         // The library reads a time without a zone as local, and would shift it when writing.
-        return values.Sum(value => Add(value is DateTime time ? (TStored)(object)DateTime.SpecifyKind(time, DateTimeKind.Utc) : value));
+        var values = new ParquetColumn<TStored, TStored?>(
+            source, value => value is DateTime time ? (TStored)(object)DateTime.SpecifyKind(time, DateTimeKind.Utc) : value, () => null);
+        await values.LoadAsync(group, cancellationToken);
+        return rows.Sum(row => Add(values.Read(row)));
     }
 
     public override async Task WriteAsync(ParquetRowGroupWriter group, CancellationToken cancellationToken)

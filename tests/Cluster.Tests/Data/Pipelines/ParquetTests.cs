@@ -60,6 +60,17 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
     }
 
     [LongFact]
+    public async Task Double_ReadAsADecimal_HasItsShortestDigits()
+    {
+        var path = Path.Combine(_folder, "out.parquet");
+        await cluster.Data.ReadParquet<Row>(PathOf("pandas-snappy")).Take(1).Select(_ => new { Share = 0.1 })
+            .WriteParquetAsync(path, Ended);
+
+        Assert.Equal([new Exact(0.1m)], await cluster.Data.ReadParquet<Exact>(path).ToListAsync(Ended));
+        Assert.Equal(0.1m, Cluster.Sql.CellValue.As(0.1, typeof(decimal)));
+    }
+
+    [LongFact]
     public async Task File_ThatIsWritten_IsReadAgain()
     {
         var path = Path.Combine(_folder, "out.parquet");
@@ -147,6 +158,8 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
     private sealed record Other(string Note, int ID, double SMALL, double Price, string? City, DateTime Day);
 
     private sealed record Mixed(Guid Id, DayOfWeek Kind, decimal Third, int Code, char Letter);
+
+    private sealed record Exact(decimal Share);
 
     private sealed record WrongType(int City);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Files.Records;
 using Parquet;
@@ -43,7 +44,7 @@ internal abstract class Cells(DataField described)
         // The library silently rounds long decimals and nanosecond timestamps.
         if (cells is Cells<decimal> decimals && column is DecimalDataField { Precision: > DecimalDigits, Scale: var scale })
         {
-            var limit = (decimal)Math.Pow(10, DecimalDigits - scale);
+            var limit = NumberConversion.To<double, decimal>(Math.Pow(10, DecimalDigits - scale));
             if (decimals.Values.Exists(value => Math.Abs(value ?? 0) >= limit))
                 throw new ParquetTypeException($"holds decimals of more than {DecimalDigits} digits.");
         }
