@@ -135,7 +135,7 @@ install_wine() {
 # Runs tests of a project as a Windows program. The timeout ends a runtime that has crashed, and that Wine keeps waiting.
 under_wine() { # PROJECT FILTER...
   runs=$((runs + 1))
-  timeout 20m "$CLUSTER_WINE/dotnet" "tests/$1/bin/Debug/net11.0/$1.dll" --no-ansi --no-progress "${@:2}" \
+  timeout 20m "$CLUSTER_WINE/dotnet" "tests/$1/bin/Debug/net11.0/$1.dll" --no-ansi --progress off "${@:2}" \
     --results-directory "Z:$results" --report-xunit-trx --report-xunit-trx-filename "wine-$runs.trx" </dev/null || status=$?
 }
 

@@ -31,8 +31,8 @@ internal static partial class Page
         var options = new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable);
         return [.. CSharpCompilation.Create("Example", [CSharpSyntaxTree.ParseText(program)], References, options)
             .GetDiagnostics()
-            // An example may declare a method or a parameter that it does not use.
-            .Where(found => found.Severity >= DiagnosticSeverity.Warning && found.Id is not ("CS8321" or "CS9113"))
+            // An example may declare a method or a parameter that it does not use. The SDK hides CS1701 as well.
+            .Where(found => found.Severity >= DiagnosticSeverity.Warning && found.Id is not ("CS1701" or "CS8321" or "CS9113"))
             .Select(found => found.ToString())];
 
         string HeadingAbove(Match block) => Heading().Matches(givens[..block.Index])[^1].Groups[1].Value;

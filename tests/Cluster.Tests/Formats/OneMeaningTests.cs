@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Cluster.Data;
 using Cluster.Learning;
@@ -13,6 +14,7 @@ namespace Cluster.Tests.Formats;
 /// <summary>
 /// The rules of docs/data/file-rules.md as one table of cases for all readers: SQL, pipelines, streams and training. Each case is a file
 /// with the columns <c>id</c> and <c>v</c>, or a folder of files given as <c>name: text</c>. Expected values have bars between them.
+/// A workbook is given like CSV, with <c>~</c> between its sheets.
 /// </summary>
 [Collection(nameof(StreamSilos))]
 public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
@@ -46,6 +48,16 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("1", "a.csv: id,v\n1,1\n", ".ipynb_checkpoints/a.csv: id,v\n1,1\n", "_temporary/b.csv: id,v\n2,2\n", "_SUCCESS: ")]
     [InlineData("2023|2024", "v=2023/a.csv: id,n\n1,NA\n", "v=2024/a.csv: id,n\n2,5\n")]
     [InlineData("1.5|", "a.jsonl: {\"id\":1,\"v\":1.5}\n{\"v\":null,\"id\":2}\n")]
+    [InlineData("10|20", "name,id,v\nbolt,1,10\nnut,2,20\nTotal,,30\n")]
+    [InlineData("10|20|5", "name,id,v\nbolt,1,10\nnut,2,20\nSubtotal,,30\npin,3,5\nGrand Total,,35\n")]
+    [InlineData("10|7", "name,id,v\nBP,1,10\nTotal,2,7\n")]
+    [InlineData("1|2", "id,v\n1,1\nid,v\n2,2\n")]
+    [InlineData("1|2", "id , v\n 1 , 1\n 2 ,2 \n")]
+    [InlineData("1|2", "id,v,other\n1,1,5\n2,2,pending\n")]
+    [InlineData("1|2", "a.csv: id,v\n1,1\n", "b.csv: id,v,discount\n2,2,5\n")]
+    [InlineData("10|20.5", "t.xlsx: name,id,v\nbolt,1,10\nnut,2,20.5\nTotal,,30.5")]
+    [InlineData("1|2", "t.xlsx: ~id,v,other\n1,1,5\n2,2,#REF!")]
+    [InlineData("5|10", "a.csv: id,v\n1,5\n", "b.xlsx: id,v\n2,10")]
     public Task Numbers_AreTheSame(string values, params string[] files) => AgreeAsync<NumberRow>(values, files);
 
     [LongTheory]
@@ -63,6 +75,10 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("'1,2'|'10,12'", "id,v\n1,\"1,2\"\n2,\"10,12\"\n")]
     [InlineData("'-'|'a \"b\"\nc'|", "id,v\n1,-\n2,\"a \"\"b\"\"\nc\"\n3,\n")]
     [InlineData("'192.168.100.200'|'192.168.100.201'", "id;v\n1;192.168.100.200\n2;192.168.100.201\n")]
+    [InlineData("'Oslo'|'Oslo'|'Rome'", "id,v\n1,Oslo\n2,Oslo \n3, Rome\n")]
+    [InlineData("'a 24\" screen'|'\"Great\" he said'", "id\tv\n1\ta 24\" screen\n2\t\"Great\" he said\n")]
+    [InlineData("'NA'|'DE'|", "id,v\n1,NA\n2,DE\n3,\n")]
+    [InlineData("'1.10'|'1.1'", "t.xlsx: id,v\n1,'1.10\n2,'1.1")]
     public Task Texts_AreTheSame(string values, params string[] files) => AgreeAsync<TextRow>(values, files);
 
     [LongTheory]
@@ -71,6 +87,13 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("id,v,name\n1,2,tea\n2,3,jam\nas of May\n", 4)]
     [InlineData("id;v\n1;750\n2;1.234\n3;2.500\n", 3)]
     [InlineData("id,v\n1,7\n2,\"1,234\"\n", 3)]
+    [InlineData("id,v\n1,$5\n2,€5\n", 3)]
+    [InlineData("id,v\n1,12%\n2,12\n", 3)]
+    [InlineData("id,v\n1,1\n2,2\n3,about 3\n", 4)]
+    [InlineData("id,v\n1,1\n2,#REF!\n3,3\n", 3)]
+    [InlineData("id,v\n1,1\n2,2\n3\n", 4)]
+    [InlineData("t.xlsx: id,v\n1,1\n2,#REF!", 3)]
+    [InlineData("t.xlsx: id,v\n1,1\n2,=B2*2", 3)]
     public async Task File_WithoutOneMeaning_IsRefused(string text, int line) =>
         Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error, line, answer));
 
@@ -84,13 +107,13 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         await ReadAsync<TextRow>(["id,v\n1,ok\n2,\"big sale\n3,next\n"], withStream: false),
         answer => AssertNames(answer.Error, 3, answer));
 
-    // Readers with typed properties fail. Readers that infer types may read strings instead, with a warning.
-    [LongTheory]
-    [InlineData("id,v\n1,$5\n2,€5\n", 3)]
-    [InlineData("id,v\n1,12%\n2,12\n", 3)]
-    [InlineData("id,v\n1,1\n2,2\n3,about 3\n", 4)]
-    public async Task Numbers_ThatCannotBeAdded_AreNamed(string text, int line) =>
-        Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error ?? answer.Warning, line, answer));
+    [LongFact]
+    public async Task Quote_ThatSwallowsRows_IsRefused() => Assert.All(
+        await ReadAsync<TextRow>(["id\tv\n1\t\"a\n2\tb\n3\tat 5\"\n"]), answer => AssertNames(answer.Error, 2, answer));
+
+    [LongFact]
+    public async Task Workbook_WithSeveralSheets_IsRefused() => Assert.All(
+        await ReadAsync<NumberRow>(["t.xlsx: id,v\n1,10~id,v\n2,20"]), answer => Assert.Contains("several sheets", answer.Error));
 
     // Pipelines and streams find the header by the names of their properties.
     [LongFact]
@@ -117,8 +140,24 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     }
 
     private static void AssertNames(string? message, int line, Answer answer) => Assert.True(
-        message is not null && message.Contains("t.csv") && message.Contains($"line {line}", StringComparison.OrdinalIgnoreCase),
+        message is not null && (message.Contains("t.csv") || message.Contains("t.xlsx"))
+            && message.Contains($"line {line}", StringComparison.OrdinalIgnoreCase),
         $"{answer}");
+
+    private static byte[] Workbook(string text)
+    {
+        using var file = Workbooks.Workbook(Array.ConvertAll(text.Split('~'), sheet => string.Join('|', sheet.Split('\n').Select(Row))));
+        return file.ToArray();
+
+        static string Row(string line) => string.Concat(line.Split(',').Select(cell => cell switch
+        {
+            "" => "<c/>",
+            ['#', ..] => $"<c t=\"e\"><v>{cell}</v></c>",
+            ['=', .. var formula] => $"<c><f>{formula}</f></c>",
+            [>= '0' and <= '9', ..] => $"<c><v>{cell}</v></c>",
+            _ => $"<c t=\"inlineStr\"><is><t>{cell.TrimStart('\'')}</t></is></c>",
+        }));
+    }
 
     private static string Show(IEnumerable<object?> values) => string.Join('|', values.Select(value => value switch
     {
@@ -133,16 +172,15 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     private static string Show<T>(IEnumerable<T> rows)
         where T : IRow => Show(rows.OrderBy(row => row.Id).Select(row => row.Value()));
 
-    private static async Task<Answer> AnswerAsync(string reader, Task<(string Values, IReadOnlyList<string> Warnings)> reading)
+    private static async Task<Answer> AnswerAsync(string reader, Task<string> reading)
     {
         try
         {
-            var (values, warnings) = await reading;
-            return new Answer(reader, values, null, warnings.Count > 0 ? warnings[0] : null);
+            return new Answer(reader, await reading, null);
         }
         catch (Exception e) when (e is SqlFailedException or JobFailedException or LearningFailedException)
         {
-            return new Answer(reader, null, e.Message, null);
+            return new Answer(reader, null, e.Message);
         }
     }
 
@@ -157,7 +195,8 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         foreach (var file in named)
         {
             Directory.CreateDirectory(Path.GetDirectoryName(_folder.File($"in/{file[0]}"))!);
-            File.WriteAllText(_folder.File($"in/{file[0]}"), file[1]);
+            var bytes = file[0].EndsWith(".xlsx") ? Workbook(file[1]) : Encoding.UTF8.GetBytes(file[1]);
+            File.WriteAllBytes(_folder.File($"in/{file[0]}"), bytes);
         }
 
         var path = _folder.File(named.Length == 1 ? $"in/{named[0][0]}" : "in");
@@ -166,29 +205,31 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
             AnswerAsync("SQL", QueryAsync<T>(path)),
             AnswerAsync("pipeline", RunPipelineAsync<T>(path)),
             AnswerAsync("training", LoadAsync<T>(path)),
-            .. withStream ? [StreamAsync<T>(path, rows > 0 ? rows : files[0].Count('\n') - 1)] : Array.Empty<Task<Answer>>(),
+            .. withStream ? [StreamAsync<T>(path, rows > 0 ? rows : files[0].TrimEnd('\n').Count('\n'))] : Array.Empty<Task<Answer>>(),
         ]);
     }
 
-    private async Task<(string, IReadOnlyList<string>)> QueryAsync<T>(string path)
+    private async Task<string> QueryAsync<T>(string path)
     {
         // Sorting by a column is work that needs its meaning.
         var order = typeof(T) == typeof(TextRow) ? "id" : "id, v";
         var table = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT v FROM '{path}' ORDER BY {order}"), Token);
-        return (Show(table.Rows.Select(row => row[0])), table.Warnings);
+        Assert.Empty(table.Warnings);
+        return Show(table.Rows.Select(row => row[0]));
     }
 
-    private async Task<(string, IReadOnlyList<string>)> RunPipelineAsync<T>(string path)
+    private async Task<string> RunPipelineAsync<T>(string path)
         where T : IRow
     {
         var data = path.EndsWith(".jsonl") ? cluster.Client.Data.ReadJson<T>(path) : cluster.Client.Data.ReadCsv<T>(path);
         var result = await data.WriteJsonAsync(_folder.File("out.jsonl"), Token);
         var lines = await File.ReadAllLinesAsync(_folder.File("out.jsonl"), Token);
-        return (Show(lines.Select(line => JsonSerializer.Deserialize<T>(line, JsonSerializerOptions.Web)!)), result.Warnings);
+        Assert.Empty(result.Warnings);
+        return Show(lines.Select(line => JsonSerializer.Deserialize<T>(line, JsonSerializerOptions.Web)!));
     }
 
     // Returns the numbers that training receives, and the categories that they encode.
-    private async Task<(string, IReadOnlyList<string>)> LoadAsync<T>(string path)
+    private async Task<string> LoadAsync<T>(string path)
     {
         var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
         var source = LearningServices.Packer.FromBytes<TableSource>(table.Selected.Source);
@@ -201,7 +242,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
             : source.Columns[v].Kind == SourceColumnKind.Category ? source.Columns[v].Categories[(int)row.Second]
             : typeof(T) == typeof(DateRow) ? DateTime.UnixEpoch.AddMinutes(Math.Round(row.Second * 24 * 60))
             : row.Second);
-        return (Show(values), table.Warnings);
+        return Show(values);
     }
 
     private async Task<Answer> StreamAsync<T>(string path, int rows)
@@ -214,10 +255,10 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         await stream.StopAsync(Token);
         var values = status.Problem is null ? Show(await cluster.Streams.ReadViewAsync<T>(name, Token)) : null;
         await stream.ForgetAsync(Token);
-        return new Answer("stream", values, status.Problem, null);
+        return new Answer("stream", values, status.Problem);
     }
 
-    private sealed record Answer(string Reader, string? Values, string? Error, string? Warning);
+    private sealed record Answer(string Reader, string? Values, string? Error);
 
     private sealed record NumberRow(int Id, double? V) : IRow
     {

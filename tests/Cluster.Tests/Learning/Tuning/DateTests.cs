@@ -75,10 +75,10 @@ public sealed class DateTests(SharedLearningCluster shared) : TuningTest(shared)
         "no column of dates", new Pipeline(new DateEncoder(), new Ridge()), await ReadAsync(Write("x,y", "1,2", "3,4")));
 
     [Fact]
-    public async Task Encoder_DatesAboveATotal_NamesThatValue() => await AssertRefusedAsync(
+    public async Task Encoder_DatesAboveATotalThatIsNoSum_NamesThatValue() => await AssertRefusedAsync(
         "Total",
         new Pipeline(new DateEncoder(), new Ridge()),
-        await ReadAsync(Write(["day,y", .. Enumerable.Range(1900, 120).Select(year => $"{year}-01-31,1"), "Total,120"])));
+        await ReadAsync(Write(["day,y", .. Enumerable.Range(1900, 120).Select(year => $"{year}-01-31,1"), "Total,7"])));
 
     // 6 January 2025 is a Monday.
     private Task<LearningTable> SalesAsync() => ReadAsync(Write(Enumerable.Range(0, 3000)

@@ -29,7 +29,7 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     [InlineData("DELETE FROM # t USING '@' s WHERE t.version COLLATE NOCASE = s.version", "a; c; d")]
     [InlineData("DELETE FROM # t USING '@' s WHERE (('[\"' || t.version || '\"]')->>0) = s.version", "a; c; d")]
     [InlineData("UPDATE # t SET note = s.note FROM '@' s WHERE t.version = s.version", "a; c; d; fixed")]
-    [InlineData("UPDATE # t SET note = s.note, n = s.version FROM '@' s WHERE t.version = s.version", "a; c; d; fixed")]
+    [InlineData("UPDATE # t SET note = s.note, n = round(s.version) FROM '@' s WHERE t.version = s.version", "a; c; d; fixed")]
     [InlineData("MERGE INTO # t USING '@' s ON t.version = s.version WHEN MATCHED THEN UPDATE SET note = s.note", "a; c; d; fixed")]
     [InlineData("MERGE INTO # USING '@' USING (version) WHEN MATCHED THEN DELETE", "a; c; d")]
     [InlineData("MERGE INTO # USING '@' USING (version) WHEN NOT MATCHED BY SOURCE THEN DELETE", "b")]
