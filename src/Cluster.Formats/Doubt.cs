@@ -31,7 +31,7 @@ internal sealed record Example(long Line, string Value);
 /// <summary>A value that makes its column uncertain. Readers show such a column, and refuse to compute with it.</summary>
 internal sealed record Doubt(DoubtKind Kind, long Line, string Value)
 {
-    /// <summary>Whether the column cannot be read without an option. Otherwise it is text, and the reader warns.</summary>
+    /// <summary>Whether the column cannot be read without an option. Otherwise it can be looked at as text.</summary>
     public bool IsRefusal => Kind is DoubtKind.DecimalSign or DoubtKind.DateOrder;
 
     /// <summary>The option that settles the doubt; null if the file must be corrected.</summary>

@@ -78,6 +78,9 @@ internal static class QueryRun
 
         FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
         FolderTables.RefuseOtherCase(database, request.IsTree ? [] : finder.UnlistedPaths());
+        if (!request.IsTree)
+            uses.RefuseCallsWithoutRules(database);
+
         var files = ViewTables.Create(database, request.Views, query.Tables.Where(name => CatalogTables.Find(name) is null));
         var written = text;
         string? typed, outdated;

@@ -25,6 +25,7 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
         "tabs.tsv", "utf16.csv", "german.csv", "french.csv", "accounting.csv", "british.csv", "month-names.csv", "exponents.csv",
         "title.csv", "comments.csv", "two-headers.csv", "sep-line.csv", "padded.csv", "reversed.csv", "upper.CSV", "packed.csv.gz",
         "packed.csv.zst", "pandas.xlsx", "formatted.xlsx", "lines.jsonl", "array.json", "pandas.parquet", "parts", "hive",
+        "far-style.xlsx",
     ];
 
     [Theory]

@@ -89,6 +89,8 @@ for row, values in enumerate([NAMES] + [[*row[:2], int(row[2]), row[3] or "#DIV/
         sheet.cell(row, column, value).number_format = form
 book.save("formatted.xlsx")
 sheet["XFD1048576"].number_format = "0.00"
+book.save("far-style.xlsx")
+sheet["XFD1048576"] = 1
 book.save("far-corner.xlsx")
 
 save("total.csv", plain + "Total,,,1210,,3814.5\n")

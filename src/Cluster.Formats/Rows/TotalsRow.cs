@@ -57,17 +57,6 @@ internal static partial class TotalsRow
         return false;
     }
 
-    /// <summary>Whether the first value of a file's last row labels it as totals.</summary>
-    public static bool Is(ReadOnlySpan<char> row) =>
-        IsLabel(row.ToString().Split([',', ';', '|', '"', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).FirstOrDefault());
-
-    /// <inheritdoc cref="Is(ReadOnlySpan{char})"/>
-    public static bool Is(ReadOnlySpan<byte> row) => Is(Encoding.UTF8.GetString(row));
-
-    /// <summary>The warning. Each reader adds how to leave the row out.</summary>
-    public static string Warning(string path, long? line) =>
-        $"The last row of {path}{(line is null ? "" : $" (line {line})")} looks like a row of totals, and is read as data.";
-
     private static bool IsDecodedLabel(ReadOnlySpan<byte> field)
     {
         Span<char> text = stackalloc char[MaxLabelLength];

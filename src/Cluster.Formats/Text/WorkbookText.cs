@@ -73,9 +73,6 @@ internal sealed class WorkbookText : RowText
         _hasBroken = _broken.MoveNext();
     }
 
-    /// <summary>Warnings about the workbook, such as sheets that are not read.</summary>
-    public IReadOnlyList<string> Warnings { get; } = [];
-
     private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MaxCells;
 
     /// <summary>Whether a file's name is that of a workbook.</summary>

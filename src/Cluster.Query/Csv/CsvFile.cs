@@ -83,7 +83,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed, CsvSettings s
     }
 
     /// <summary>Whether a column has numbers or dates, but of an unknown value. Other doubtful columns are text.</summary>
-    public static bool IsAmbiguous(ColumnForm form) => form.Doubt?.Kind is DoubtKind.DecimalSign or DoubtKind.DateOrder;
+    public static bool IsAmbiguous(ColumnForm form) => form.Doubt is { IsRefusal: true };
 
     /// <summary>The index may be out of range, because DuckDB counts an extra column after a trailing separator.</summary>
     public ColumnForm Form(int column) => column < _forms.Length ? _forms[column] : new ColumnForm(ValueKind.Empty);

@@ -66,6 +66,9 @@ internal sealed class SavedCsv
 
     public bool HasQuotes { get; private init; }
 
+    /// <summary>Whether a value in the inspected rows has a line break.</summary>
+    public bool HasLineBreaks { get; private set; }
+
     /// <summary>Whether the text has quotes as some programs write them: single ones, or double ones after a backslash.</summary>
     public bool HasOtherQuotes { get; private init; }
 
@@ -235,6 +238,7 @@ internal sealed class SavedCsv
     private void See(CsvTokenizer row)
     {
         Rows++;
+        HasLineBreaks |= row.NextLine > row.Line + 1;
         IsUntidy |= row.Count < Surveys.Length;
         for (var column = row.Count; column < Surveys.Length; column++)
             Surveys[column].SeeCutOff(row.Line);

@@ -40,6 +40,14 @@ internal static partial class JsonKeys
             : name;
     }
 
+    /// <summary>The columns that have a value in each of the first records.</summary>
+    public static HashSet<string> WithoutGaps(DuckDBConnection database, List<ResultColumn> columns, string rows)
+    {
+        var tests = columns.Select(column => $"count({SqlText.Identifier(column.Name)}) = count(*)");
+        var query = $"SELECT {string.Join(", ", tests)} FROM (FROM {rows} LIMIT {TableReadings.SampleRows})";
+        return Database.Rows(database, query, row => columns.Where((_, i) => row.GetBoolean(i)).Select(full => full.Name).ToHashSet())[0];
+    }
+
     [GeneratedRegex(@"_\d+$")]
     private static partial Regex Number();
 }

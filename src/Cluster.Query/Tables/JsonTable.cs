@@ -59,10 +59,18 @@ internal static partial class JsonTable
             options.DateFormats.FirstOrDefault(option => option.Type == leaf.Item.Leaf.Text) is { Format: not null } date
                 ? ColumnReading.Declared(date.Type, date.Format)
                 : Reading(files[0], leaf.Item.Name, leaf.Item.Leaf.Text, surveys[leaf.Index], forms[leaf.Index], isSampled));
+        var firstFiles = $"read_json({Database.List(files.Take(SampleFiles))}, {Options(TextIfConverted)})";
+        var alwaysThere = isSampled ? JsonKeys.WithoutGaps(database, columns, firstFiles) : [];
         var select = TableReading.Select(
             columns.Zip(types, (column, type) =>
             {
-                var value = type.Convert(SqlText.Identifier(column.Name), (leaf, read) => Of(leaf).Value(read));
+                var name = SqlText.Identifier(column.Name);
+                var value = type.Convert(name, (leaf, read) => Of(leaf).Value(read));
+
+                // A record that lacks the key may have it in another case.
+                if (alwaysThere.Contains(column.Name))
+                    value = $"CASE WHEN {name} IS NULL THEN {ColumnReading.Error(files[0])} ELSE {value} END";
+
                 return (column.Name, typed.GetValueOrDefault(column.Name)?.Of(value) ?? value);
             }),
             partitions);

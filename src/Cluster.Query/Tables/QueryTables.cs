@@ -134,7 +134,8 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
             {
                 named[name].ToList().ForEach(table => _places[table.Place] = _sources[view]);
                 edits.AddRange(named[name].Where(table => view != name || table.IsQualified || table.Alias is not null).Select(table =>
-                    (table, SqlText.Quoted(view) + (table.Alias is null ? "" : $" AS {SqlText.Identifier(table.Alias)}"))));
+                    (table, SqlText.Quoted(table.IsArgument ? SqlText.Identifier(view) : view)
+                        + (table.Alias is null ? "" : $" AS {SqlText.Identifier(table.Alias)}"))));
             }
         }
 
@@ -143,7 +144,8 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
             // A name of the same length keeps the marks in DuckDB's errors in place.
             var macro = string.Create(CultureInfo.InvariantCulture, $"{call.Name[..^2]}{_sources.Count:D2}");
             var key = string.Create(CultureInfo.InvariantCulture, $"{call.Name}@{call.Place}");
-            var paths = call.Paths!.SelectMany(path => Values(parameters, path)).ToList();
+            var isComputed = call.Paths!.Contains((null, null));
+            var paths = isComputed ? Computed(database, call, parameters) : [.. call.Paths!.SelectMany(path => Values(parameters, path))];
             var given = ReadOptions.Of(database, call.Call!, parameters);
             if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths, given) is not { } files)
                 continue;
@@ -256,6 +258,14 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
             IEnumerable<string?> paths => paths.Select(path => path ?? ""),
             _ => [""],
         };
+
+    /// <summary>The value of a call's first argument. No paths leave the call to DuckDB.</summary>
+    private static List<string> Computed(DuckDBConnection database, TableUse call, IReadOnlyList<DuckDBParameter> parameters)
+    {
+        var value = ReadOptions.Evaluate(database, call.Call!, [call.Call!["function"]!["children"]![0]!], parameters)[0];
+        List<string> paths = value is JsonArray items ? [.. items.Select(item => $"{item}")] : [$"{value}"];
+        return paths.Exists(StoreFiles.IsStorePath) ? [] : paths;
+    }
 
     /// <summary>A macro reads a view, because its parameters would hide the columns and options of the same names.</summary>
     private static void Define(DuckDBConnection database, string name, Source source, string rows)

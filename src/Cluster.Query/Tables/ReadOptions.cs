@@ -110,17 +110,23 @@ internal sealed class ReadOptions
             return None;
 
         // DuckDB takes a bare word for a string, as in format = newline_delimited.
-        var computed = options.FindAll(option => option.Value["column_names"] is null);
-        var array = call["function"]!.DeepClone();
-        (array["function_name"], array["children"]) = ("json_array", new JsonArray([.. computed.Select(one => Unnamed(one.Value))]));
-        var text = ParseTree.ToText(database, QueryTree.ToStatement(QueryTree.Select([array], new JsonObject { ["type"] = "EMPTY" })));
-        var results = Database.Rows(database, text, row => row.GetString(0), ResultColumns.Used(database, text, parameters));
-        var (values, next) = (JsonNode.Parse(results[0])!, 0);
+        var computed = options.Select(option => option.Value).Where(value => value["column_names"] is null);
+        var (values, next) = (Evaluate(database, call, computed, parameters), 0);
         var all = new Dictionary<string, JsonNode?>(StringComparer.Ordinal);
         foreach (var (name, value) in options)
             all[Canonical(name)] = value["column_names"]?[0] ?? values[next++];
 
         return new(all);
+    }
+
+    /// <summary>Returns an array with the values of some arguments of a call.</summary>
+    public static JsonNode Evaluate(
+        DuckDBConnection database, JsonObject call, IEnumerable<JsonNode> arguments, IReadOnlyCollection<DuckDBParameter> parameters)
+    {
+        var array = call["function"]!.DeepClone();
+        (array["function_name"], array["children"]) = ("json_array", new JsonArray([.. arguments.Select(Unnamed)]));
+        var text = ParseTree.ToText(database, QueryTree.ToStatement(QueryTree.Select([array], new JsonObject { ["type"] = "EMPTY" })));
+        return JsonNode.Parse(Database.Rows(database, text, row => row.GetString(0), ResultColumns.Used(database, text, parameters))[0])!;
 
         static JsonNode Unnamed(JsonNode value)
         {

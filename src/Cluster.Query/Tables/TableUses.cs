@@ -22,6 +22,7 @@ internal sealed partial class TableUses
     private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
     private readonly HashSet<string> _lastNames = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<TableUse> _tables = [];
+    private readonly List<(string Function, bool IsReplaceable)> _textCalls = [];
     private bool _usesPositions;
 
     /// <summary>The tables by name, and the calls of readers that follow the file rules.</summary>
@@ -56,6 +57,20 @@ internal sealed partial class TableUses
             is ("SHOW_FROM", _) or ("SHOW_UNQUALIFIED", "\"tables\"" or "__show_tables_expanded"));
         uses.Columns = new UsedColumns(uses, nodes[0]["statements"]![0]!["node"]!);
         return uses;
+    }
+
+    /// <summary>Refuses a call of a reader that cannot be replaced by one that follows the file rules.</summary>
+    /// <exception cref="QueryException">The query has such a call.</exception>
+    public void RefuseCallsWithoutRules(DuckDBConnection database, bool isNested = false)
+    {
+        if (_textCalls.Find(call => isNested || !call.IsReplaceable).Function is { } function)
+        {
+            throw new QueryException($"{function} cannot check its files inside query('...'), with ORDINALITY, or as part of a longer "
+                + $"name. Call it by itself first: WITH t AS (FROM {function}(...)).");
+        }
+
+        foreach (var call in Sources.Where(source => SqlText.IsSameName(Text(source["function"], "function_name"), AllowedFunctions.Query)))
+            Of(database, Text(call["function"]!["children"]![0]!["value"], "value")!).RefuseCallsWithoutRules(database, isNested: true);
     }
 
     /// <summary>Whether any expression in the query uses this column or table name.</summary>
@@ -243,23 +258,39 @@ internal sealed partial class TableUses
             var isDerived = Text(node, "alias") == "" && isFile && stem.Length > 0;
             _tables.Add(new TableUse(place, name) { Alias = isDerived && Names(stem) ? stem : null, IsQualified = name != parts[2] });
         }
-        else if (Text(node, "type") == "TABLE_FUNCTION" && Text(node, "with_ordinality") != "WITH_ORDINALITY"
-            && node["function"] is JsonObject call && Text(call, "schema") == "" && call["children"] is JsonArray and [{ } argument, ..]
-            && Text(call, "function_name") is { } function && FolderTables.PlainReader(function) is { } reader && !Names(function))
+        else if (Text(node, "type") == "TABLE_FUNCTION" && node["function"]?["children"] is JsonArray and [{ } argument, ..])
         {
-            var options = QueryTree.Options(node).ToList();
-            var names = options.ConvertAll(option => option.Name);
-            var needsNoRules = reader == "read_parquet" ? names.Count > 0 : ReadOptions.DeclareAll(names) && !names.Exists(IsEncoding);
-            if (needsNoRules || names.Contains(""))
-                return;
-
             var items = Text(argument, "function_name") == "list_value" ? argument["children"]!.AsArray().ToList() : [argument];
-            _tables.Add(new TableUse(place, function)
-            {
-                Paths = [.. items.Select(ValueOf)],
-                Call = node,
-            });
+            SeeCall(node, place, NameOf(node)!, items);
         }
+    }
+
+    private void SeeCall(JsonObject node, int place, string function, List<JsonNode?> items)
+    {
+        if (function.ToUpperInvariant() is "QUERY_TABLE" or "HISTOGRAM" or "HISTOGRAM_VALUES")
+        {
+            _tables.AddRange(
+                from item in items
+                let name = Text(item["value"], "value")
+                where name is not null
+                select new TableUse(PlaceOf(item.AsObject())!.Value, name) { IsQualified = true, IsArgument = true });
+        }
+
+        if (FolderTables.PlainReader(function) is not { } reader)
+            return;
+
+        var names = QueryTree.Options(node).Select(option => option.Name).ToList();
+        var needsNoRules = reader == "read_parquet" ? names.Count > 0 : ReadOptions.DeclareAll(names) && !names.Exists(IsEncoding);
+        if (needsNoRules || names.Contains(""))
+            return;
+
+        var isInLongerName = Text(node["function"], "schema") != "" || Names(function);
+        var isReplaceable = Text(node, "with_ordinality") != "WITH_ORDINALITY" && !isInLongerName;
+        if (isReplaceable)
+            _tables.Add(new TableUse(place, function) { Paths = [.. items.Select(ValueOf)], Call = node });
+
+        if (reader != "read_parquet" && !ReadOptions.DeclareAll(names))
+            _textCalls.Add((function, isReplaceable));
 
         static (string?, string?) ValueOf(JsonNode? item) => (Text(item!["value"], "value"), Text(item, "identifier"));
     }
@@ -282,6 +313,9 @@ internal sealed record TableUse(int Place, string Name)
 
     /// <summary>Whether the name was parsed as several parts.</summary>
     public bool IsQualified { get; init; }
+
+    /// <summary>Whether the name is a string that a function such as <c>query_table</c> parses.</summary>
+    public bool IsArgument { get; init; }
 
     /// <summary>The paths given to a function, each a constant, a parameter or neither; null for a table by name.</summary>
     public IReadOnlyList<(string? Constant, string? Parameter)>? Paths { get; init; }

@@ -174,7 +174,7 @@ public sealed class EveryReaderTests(StoreSilos silos)
                 {
                     "options" => $"{function}('{path}', sample_size = 100)",
                     "computed" => $"{function}('{path[..3]}' || '{path[3..]}')",
-                    "nested" => $"query('FROM {function}(''{path}'')')",
+                    "nested" => $"query('FROM {function}(''{path}'', columns = {{id: ''INT'', name: ''TEXT''}})')",
                     _ => encoding is null ? $"'{path}'" : $"{function}('{path}', encoding = '{encoding}')",
                 };
                 var table = await client.Sql.QueryAsync(SqlQuery.FromText($"SELECT count(*), max(name) FROM {rows}"), Token);

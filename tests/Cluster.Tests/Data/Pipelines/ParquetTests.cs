@@ -27,7 +27,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
     /// <summary>Version 2 pages are rare. An unsupported encoding must fail instead of yielding wrong values.</summary>
     [LongTheory]
     [InlineData("arrow-pages2-zstd", "column 'Ok' holds booleans in the RLE encoding, which is not supported.")]
-    [InlineData("duckdb-pages2-zstd", "column 'Price', cannot be read as Parquet")]
+    [InlineData("duckdb-pages2-zstd", "cannot be read as Parquet")]
     public async Task File_WithPagesOfVersion2_IsReadRightly_OrRefused(string name, string refusal)
     {
         var read = await cluster.Data.ReadParquet<Plain>(PathOf(name)).ToListAsync(Ended);

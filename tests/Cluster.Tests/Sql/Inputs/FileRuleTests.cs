@@ -74,6 +74,9 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v\n$1,37:15:00\n2,-0:30:00\n", "max(v)::VARCHAR, min(v)::VARCHAR", "37:15:00,-00:30:00")]
     [InlineData("id,v\n1,Y\n2,N\n", "count(*) FILTER (v::BOOLEAN)", "1")]
     [InlineData("{\"Amount\":5}\n{\"amount\":7}\n", "sum(amount)", "12")]
+    [InlineData("{\"id\":1,\"Amount\":1}…\n{\"id\":2,\"amount\":7}\n", "sum(amount)", "21007")]
+    [InlineData("{\"id\":1,\"v\":\"a\"}…\n{\"id\":2,\"v\":null}\n", "count(v), count(*)", "21000,21001")]
+    [InlineData("id\tv\n1\ta…\n2\t\"two\nlines\"\n", "count(*)", "21001")]
     [InlineData("{\"v\":9}\n{\"v\":\"100\"}\n{\"v\":\"NA\"}\n", "max(v)", "100")]
     [InlineData("{\"v\":null}…\n{\"v\":9}\n{\"v\":100}\n", "max(v)", "100")]
     [InlineData("{\"v\":0.5}…\n{\"v\":12345678901234567.89}\n", "max(v)", "12345678901234567.89")]
@@ -82,6 +85,15 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData(LateKey, "max(o.b)", "2")]
     public async Task File_IsReadAsAPersonReadsIt(string text, string values, string expected) =>
         Assert.Equal(expected, await RowsAsync($"SELECT {values} FROM '@'", text));
+
+    [LongTheory]
+    [InlineData("read_csv('' || '@')")]
+    [InlineData("read_csv([concat('@', '')], header = true)")]
+    [InlineData("query_table('@')")]
+    [InlineData("query_table(['@'])")]
+    [InlineData("query('FROM ''@''')")]
+    public async Task Rules_HoweverAQueryNamesTheFile_Apply(string table) =>
+        Assert.Equal("30", await RowsAsync($"SELECT sum(v) FROM {table}", "item,v\na,10\nb,20\nTotal,30\n"));
 
     [LongTheory]
     [InlineData(Stray, "FROM '@' ORDER BY item DESC LIMIT 1", "rod,pending")]
@@ -119,8 +131,12 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("a;v\nx;1.234\ny;2.500\n", "SELECT sum(v) FROM read_csv('@', delim = ';')", "line 2 of @", "decimal_separator")]
     [InlineData("0,1,2\n5,7,3\n6,1,9\n", "FROM '@'", "Line 1 of @", "header = true")]
     [InlineData("id\tv\n1\t\"a\n2\tb\"\n", "FROM '@'", "of @", "quote = ''")]
+    [InlineData("id\tv\n1\ta…\n2\t\"a\n3\tb\"\n", "SELECT count(*) FROM '@'", "21002 of @", "quote = ''")]
     [InlineData("id,v\n1,2\n", "FROM read_csv('@', types = {w: 'INT'})", "@ has only id, v", "'w'")]
     [InlineData("id,v\n1,2\n", "FROM read_csv('@', heder = true)", "heder", "header")]
+    [InlineData(Stray, "SELECT max(qty) FROM query_table('@')", "line 5 of @", "TRY_CAST")]
+    [InlineData(Stray, "FROM query('FROM read_csv(''@'')')", "read_csv cannot check", "WITH t AS")]
+    [InlineData(Stray, "FROM read_csv('@') WITH ORDINALITY", "read_csv cannot check", "WITH t AS")]
     [InlineData("", "CREATE TABLE doubtful AS FROM '@'", "@ is empty", "header")]
     public async Task Work_ThatDependsOnADoubt_IsRefused(string text, string query, string place, string remedy)
     {

@@ -33,7 +33,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("WITH @ AS (SELECT id + 30 AS id FROM @ WHERE id < 9) FROM @ WHERE id > 35", 3)]
     [InlineData("FROM @ WHERE id = 1 OR length(p) = 4", 0)]
     [InlineData("FROM @ WHERE NOT (id < 10 AND p = 'a')", 0)]
-    [InlineData("FROM @ WHERE name = 15", 0)]
+    [InlineData("FROM @ WHERE name::INT = 15", 0)]
     [InlineData("FROM @ WHERE id < 10.4", 0)]
     [InlineData("FROM @ WHERE p = 'A' COLLATE NOCASE", 0)]
     [InlineData("FROM @ WHERE day < TIMESTAMP '2026-01-11 01:00:00'", 0)]

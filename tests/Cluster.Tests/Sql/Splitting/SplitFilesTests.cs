@@ -22,7 +22,7 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
     [InlineData("SELECT year, count(*) FROM read_csv('year=2024/a.csv', delim = ',') GROUP BY 1", "2024 4", Divided)]
     [InlineData("SELECT min(year(day)), max(year(day)) FROM 'days.jsonl'", "2024 2024", Divided)]
     [InlineData("SELECT count(*) FROM read_json(['days.jsonl', 'days' || '.jsonl'])", "4", "none of its tables")]
-    [InlineData("SELECT sum(amount) FROM read_csv('german.csv')", "1236.5", "its call of read_csv")]
+    [InlineData("SELECT sum(amount) FROM read_csv('german.csv')", "1236.5", Divided)]
     [InlineData("SELECT count(*), max(name) FROM read_csv('low.csv', delim = ',')", "1 a", Divided)]
     public async Task Query_OverFilesOfAnyLayout_GivesTheRightValues(string text, string expected, string how)
     {

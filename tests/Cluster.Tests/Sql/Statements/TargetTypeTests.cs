@@ -74,9 +74,12 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("SELECT version AS t FROM '@' t WHERE length(t::TEXT) > 9", "1.1; 2.5")]
     [InlineData("SELECT max(id) FROM '@'", "2")]
     [InlineData("SELECT COLUMNS('ver') FROM '@'", "1.1; 2.5")]
-    [InlineData("SELECT version FROM read_csv('@', types = {id: 'INT'})", "1.1; 2.5")]
     public Task Insert_ThatCannotKeepTheText_StoresTheValue(string statement, string expected) =>
         CheckAsync("v TEXT", "csv", Day, statement, expected, "");
+
+    [LongFact]
+    public Task Insert_WithTheTypeOfAnotherColumn_KeepsTheText() =>
+        CheckAsync("v TEXT", "csv", Day, "SELECT version FROM read_csv('@', types = {id: 'INT'})", "1.10; 2.50", "");
 
     [LongTheory]
     [InlineData("SELECT v, count(*) FROM '@' GROUP BY v")]
