@@ -110,6 +110,10 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
 
         Assert.Equal(whole.Report.Coefficients[0], parts.Report.Coefficients[0]);
 
+        await File.WriteAllLinesAsync(Path.Combine(folder.Path, "c.csv"), [$"town,{lines[0]}", $"Oslo,{lines[1]}"], Token);
+        var wider = await Learning.ReadAsync(folder.Path, cancellationToken: Token);
+        Assert.Equal((151, "town", 150), (wider.Rows, wider.Schema.Columns[0].Name, wider.Schema.Columns[0].Missing));
+
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "c.csv"), "x,y\n1,2\n", Token);
         Assert.Contains(
             "has other columns than",

@@ -35,7 +35,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public double[]? MissingNumbers => Settings.Missing?.Select(text => FeatureText.TryNumber(text, out var number) ? number : double.NaN)
         .Where(double.IsFinite).ToArray() is [_, ..] numbers ? numbers : null;
 
-    private string[] Names => [.. Files[0].Names, .. Partitions];
+    private string[] Names => [.. Widest(Files).Names, .. Partitions];
 
     /// <summary>Lists the files, detects their formats and splits them into parts.</summary>
     /// <exception cref="TableException">A file is not a table, or the files have different columns.</exception>
@@ -66,10 +66,11 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         foreach (var input in List(task, stores, cancellationToken))
         {
             var cached = input.ReadWith(cache);
-            TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(cached, settings, cancellationToken);
-            files.Add(file with { Places = PlacesOf(files.Count > 0 ? files[0] : file, file) });
+            files.Add(input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(cached, settings, cancellationToken));
         }
 
+        var widest = Widest(files);
+        files = files.ConvertAll(file => file with { Places = PlacesOf(widest, file, mayLackColumns: !isEdgeList) });
         foreach (var (number, known) in (await CutWork.RunAsync(files, partBytes, workers, cancellationToken)).Index())
         {
             var (file, ranges) = known is null
@@ -146,15 +147,22 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     {
         var (place, file) = (Parts[part], Files[Parts[part].File]);
         var own = file.Profile(place, Settings);
-        var partitions = Partitions.Select(name =>
+        var columns = Enumerable.Range(0, file.Places.Length + Partitions.Length);
+        return TableProfile.Of(part, place.File, [.. columns.Select(index => file.Has(index) ? own[file.Places[index]] : Count(index))]);
+
+        (ColumnProfile, ColumnSurvey) Count(int column)
         {
-            var (counter, value) = (new ColumnCounter(Settings), file.Partition(name));
+            var (counter, value) = (new ColumnCounter(Settings), Encoding.UTF8.GetBytes(ConstantOf(file, column) ?? ""));
             for (var row = 0; row < place.Range.Rows; row++)
                 counter.See(value, place.Range.Line);
             return (counter.Profile, counter.Survey);
-        });
-        return TableProfile.Of(part, place.File, [.. file.Places.Select(column => own[column]), .. partitions]);
+        }
     }
+
+    /// <summary>The value of a column that a file lacks: that of its partition, or null.</summary>
+    public string? ConstantOf(TableFile file, int column) => column < file.Places.Length
+        ? null
+        : HivePartitions.Of(file.File.Path).First(partition => partition.Name == Partitions[column - file.Places.Length]).Value;
 
     /// <summary>Loads the columns of a part.</summary>
     public double[][] Load(int part)
@@ -162,21 +170,23 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         if (Media is not null)
             return Media.Load(Parts[part].Range);
         var (place, file) = (Parts[part], Files[Parts[part].File]);
-        var own = file.Load(place, Settings, [.. Columns.Zip(file.Places).OrderBy(column => column.Second).Select(column => column.First)]);
-        var partitions = Columns[file.Places.Length..].Select(column =>
-            column.IsLoaded && new ColumnLoader(column, place.File, Settings).TryRead(file.Partition(column.Name), out var value)
-                ? Enumerable.Repeat(value, place.Range.Rows).ToArray()
-                : []);
-        return [.. file.Places.Select(column => own[column]), .. partitions];
+        var inFile = Columns.Zip(file.Places).Where(column => column.Second >= 0).OrderBy(column => column.Second);
+        var own = file.Load(place, Settings, [.. inFile.Select(column => column.First)]);
+        return [.. Columns.Select((column, index) => file.Has(index) ? own[file.Places[index]] : Repeat(column, ConstantOf(file, index)))];
+
+        double[] Repeat(SourceColumn column, string? text) =>
+            column.IsLoaded && new ColumnLoader(column, place.File, Settings).TryRead(Encoding.UTF8.GetBytes(text ?? ""), out var value)
+                ? [.. Enumerable.Repeat(value, place.Range.Rows)]
+                : [];
     }
 
     /// <summary>Loads a column of a part as strings. Only the user's own markers mean a missing value: "None" is a word.</summary>
     public string[] LoadTexts(int part, int column)
     {
         var (place, file) = (Parts[part], Files[Parts[part].File]);
-        var texts = column < file.Places.Length
+        var texts = file.Has(column)
             ? file.LoadTexts(place, Settings, file.Places[column])
-            : [.. Enumerable.Repeat(Encoding.UTF8.GetString(file.Partition(Columns[column].Name)), place.Range.Rows)];
+            : [.. Enumerable.Repeat(ConstantOf(file, column) ?? "", place.Range.Rows)];
         return Settings.Missing is [_, ..] markers ? Array.ConvertAll(texts, text => markers.Contains(text) ? "" : text) : texts;
     }
 
@@ -205,30 +215,31 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     // A folder that every path names explicitly, as in /runs/seed=1/train.csv, is the table's location and not a feature.
     private static string[] PartitionsOf(List<TableFile> files, IReadOnlyList<string> paths)
     {
-        var ofFiles = files.ConvertAll(file => HivePartitions.Of(file.File.Path));
+        var (ofFiles, names) = (files.ConvertAll(file => HivePartitions.Of(file.File.Path)), Widest(files).Names);
         return [.. ofFiles[0]
             .Where(partition => !paths.All(path => HivePartitions.Of($"{path}/").Contains(partition)))
             .Select(partition => partition.Name)
-            .Where(name => !files[0].Names.Contains(name) && ofFiles.TrueForAll(file => file.Any(partition => partition.Name == name)))];
+            .Where(name => !names.Contains(name) && ofFiles.TrueForAll(file => file.Any(partition => partition.Name == name)))];
     }
 
-    // Maps each column of the first file to its index in another file.
-    private static int[] PlacesOf(TableFile first, TableFile other)
-    {
-        if (other.Names.Length == first.Names.Length)
-        {
-            if (other is CsvTableFile { Dialect.HasHeader: false } || other.Names.SequenceEqual(first.Names))
-                return [.. Enumerable.Range(0, first.Names.Length)];
+    private static TableFile Widest(IEnumerable<TableFile> files) => files.MaxBy(file => file.Names.Length)!;
 
-            var places = Array.ConvertAll(first.Names, name => ColumnNames.Find(name, other.Names, out var rival) is >= 0 and var place
-                && rival < 0 && ColumnNames.Match(name, other.Names[place]) > NameMatch.Letters ? place : -1);
-            if (!places.Contains(-1) && places.Distinct().Count() == places.Length)
-                return places;
-        }
+    // Maps each column of the table to its index in a file. A column that only this file has may be a renamed one.
+    private static int[] PlacesOf(TableFile widest, TableFile other, bool mayLackColumns)
+    {
+        var (hasAll, hasHeader) = (other.Names.Length == widest.Names.Length, other is not CsvTableFile { Dialect.HasHeader: false });
+        if (hasAll && (!hasHeader || other.Names.SequenceEqual(widest.Names)))
+            return [.. Enumerable.Range(0, widest.Names.Length)];
+
+        var places = Array.ConvertAll(widest.Names, name => ColumnNames.Find(name, other.Names, out var rival) is >= 0 and var place
+            && rival < 0 && ColumnNames.Match(name, other.Names[place]) > NameMatch.Letters ? place : -1);
+        var hasOnlyKnown = places.Where(place => place >= 0).Order().SequenceEqual(Enumerable.Range(0, other.Names.Length));
+        if (hasHeader && hasOnlyKnown && (hasAll || mayLackColumns))
+            return places;
 
         throw new TableException(
-            $"{other.File.Path} has other columns than {first.File.Path}: "
-            + $"{string.Join(", ", other.Names)} instead of {string.Join(", ", first.Names)}. Read them as two tables.");
+            $"{other.File.Path} has other columns than {widest.File.Path}: "
+            + $"{string.Join(", ", other.Names)} instead of {string.Join(", ", widest.Names)}. Read them as two tables.");
     }
 }
 
@@ -237,12 +248,10 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 /// <param name="Names">The names of its columns.</param>
 internal abstract record TableFile(InputFile File, string[] Names)
 {
-    /// <summary>The index in this file of each table column.</summary>
+    /// <summary>The index in this file of each table column, or -1 if the file lacks it.</summary>
     public int[] Places { get; init; } = [];
 
-    /// <summary>The value of a partition column, in UTF-8.</summary>
-    public byte[] Partition(string name) =>
-        Encoding.UTF8.GetBytes(HivePartitions.Of(File.Path).First(partition => partition.Name == name).Value ?? "");
+    public bool Has(int column) => column < Places.Length && Places[column] >= 0;
 
     /// <summary>The format settings that determine how the file's values are interpreted.</summary>
     public abstract SurveyedFile Surveyed(CsvSettings settings);

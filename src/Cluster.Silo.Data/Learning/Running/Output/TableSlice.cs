@@ -34,13 +34,12 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
         }
 
         var file = source.Files[Part.File];
-        var own = columns.Where(column => column.Index < file.Places.Length)
+        var own = columns.Where(column => file.Has(column.Index))
             .Select(column => column with { Index = file.Places[column.Index] }).ToArray();
         var read = new Queue<Cells>(own.Length == 0 ? [] : file is CsvTableFile csv ? ReadCsv(csv, own) : ReadParquet(file, own));
-        return Array.ConvertAll(columns, column => column.Index < file.Places.Length ? read.Dequeue() : Partition(column));
-
-        Cells Partition(NamedColumn column) => Cells.Of(column.Name, Enumerable.Repeat(
-            HivePartitions.Of(file.File.Path).First(folder => folder.Name == source.Columns[column.Index].Name).Value, Part.Range.Rows));
+        return Array.ConvertAll(columns, column => file.Has(column.Index)
+            ? read.Dequeue()
+            : Cells.Of(column.Name, Enumerable.Repeat(source.ConstantOf(file, column.Index), Part.Range.Rows)));
     }
 
     private static IEnumerable<TableSlice> Cut(CsvTableFile file, TablePart part, int bytes)
