@@ -27,7 +27,7 @@ public static class DbContextTransactionExtensions
     /// <param name="context">The context.</param>
     /// <param name="isolation">The PostgreSQL isolation level.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="ArgumentException">The context does not use PostgreSQL, or uses multiplexing.</exception>
+    /// <exception cref="ArgumentException">The context does not use PostgreSQL.</exception>
     /// <exception cref="InvalidOperationException">
     /// The context tracks entities or is in another transaction. Or the transaction is read-only, is committing, or was begun elsewhere.
     /// </exception>

@@ -2,6 +2,7 @@ using Cluster.Transactions.Postgres;
 using Cluster.Transactions.Running;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 
 namespace Cluster.EntityFrameworkCore;
@@ -72,6 +73,7 @@ internal sealed class EnlistedContext : IAttemptObserver
         if (!IsDisposed)
         {
             _context.Database.CurrentTransaction?.Dispose();
+            ResetOpenCount();
             _context.Database.SetDbConnection(_ownsConnection ? CreateConnection() : _connection, _ownsConnection);
         }
         else if (_isPooled)
@@ -88,6 +90,13 @@ internal sealed class EnlistedContext : IAttemptObserver
         if (!isCommitted && !IsDisposed)
             _context.ChangeTracker.Clear();
         return Task.CompletedTask;
+    }
+
+    /// <summary>EF Core forgets its open calls only by disposing a connection that it owns. The attempt's one must stay open.</summary>
+    private void ResetOpenCount()
+    {
+        _context.Database.SetDbConnection(CreateConnection(), contextOwnsConnection: true);
+        _context.GetService<IRelationalConnection>().Dispose();
     }
 
     /// <summary>EF Core rolls a failed save back to a savepoint, so PostgreSQL would commit the rest after a conflict.</summary>
