@@ -18,10 +18,13 @@ internal static class BrokerFailure
     /// <summary>
     /// Whether a failure is permanent. "Not found" is not, because the broker also reports it for a queue whose node is down.
     /// </summary>
-    public static bool IsPermanent(Exception failure) =>
-        failure is OperationInterruptedException { ShutdownReason.ReplyCode: AccessRefused or PreconditionFailed or NotAllowed }
-        || failure
-            is BrokerUnreachableException { InnerException: AuthenticationFailureException or PossibleAuthenticationFailureException };
+    public static bool IsPermanent(Exception failure) => failure switch
+    {
+        OperationInterruptedException { ShutdownReason.ReplyCode: AccessRefused or PreconditionFailed or NotAllowed } => true,
+        BrokerUnreachableException { InnerException: AuthenticationFailureException or PossibleAuthenticationFailureException } => true,
+        BrokerUnreachableException { InnerException: { } cause } => IsPermanent(cause),
+        _ => false,
+    };
 
     /// <summary>The queue exists, and was declared with other arguments.</summary>
     public static bool IsOfAnotherKind(OperationInterruptedException failure) => failure.ShutdownReason?.ReplyCode == PreconditionFailed;

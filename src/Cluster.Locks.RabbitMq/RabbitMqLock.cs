@@ -43,7 +43,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             }
             catch (Exception e) when (BrokerFailure.IsPermanent(e))
             {
-                throw new ClusterException($"The broker refuses the lock {Name} (queue {Queue}): {e.Message}", e);
+                throw new ClusterException($"The broker refuses the lock {Name} (queue {Queue}): {e.GetBaseException().Message}", e);
             }
             catch (Exception e) when (BrokerFailure.Is(e) && !locks.IsDisposed)
             {
