@@ -57,6 +57,7 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
 
         // Prometheus reserves the suffix _count for histograms.
         { Name: "dotnet.assembly.count" or "dotnet.process.cpu.count" or "dotnet.timer.count" } => MetricStreamConfiguration.Drop,
+        { Name: "dotnet.thread_pool.thread.count" } => new MetricStreamConfiguration { Name = "dotnet.thread_pool.threads" },
         Histogram<double> { Unit: "s", Advice: null } => new ExplicitBucketHistogramConfiguration { Boundaries = Seconds },
         _ => null,
     };

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 
 namespace Cluster.Dashboard.Api;
@@ -16,6 +17,9 @@ internal static class ApiServiceCollectionExtensions
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
         services.AddProblemDetails();
         services.AddExceptionHandler<ProblemHandler>();
+
+        // Most generators of clients do not read OpenAPI 3.2 yet.
+        services.ConfigureAll<OpenApiOptions>(document => document.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1);
         services.AddOpenApi(document => document.AddDocumentTransformer((description, _, _) =>
         {
             description.Info.Title = "Cluster";
