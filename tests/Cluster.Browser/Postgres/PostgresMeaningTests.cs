@@ -128,6 +128,7 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
 
             await cluster.HealthyAsync();
             await ExecuteAsync(Ports[1], "CREATE DATABASE postgresql TEMPLATE template0 LC_COLLATE 'C' LC_CTYPE 'C.UTF-8'", "postgres");
+            await ExecuteAsync(Ports[1], "CREATE DATABASE cluster", "postgres");
             foreach (var port in Ports)
                 await ExecuteAsync(port, await File.ReadAllTextAsync(Script("goods.sql")));
         }

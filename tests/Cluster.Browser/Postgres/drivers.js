@@ -8,8 +8,8 @@ client.connect().then(async () => {
     ]) console.log(JSON.stringify((await client.query(text, values)).rows));
     await client.end();
 
-    // With another database name, Cluster has DuckDB's SQL. There, too, a Buffer is bytes.
-    const other = new (require('pg').Client)(process.argv[2].replace(/postgresql$/, 'postgres'));
+    // In the database cluster, Cluster has DuckDB's SQL. There, too, a Buffer is bytes.
+    const other = new (require('pg').Client)(process.argv[2].replace(/postgresql$/, 'cluster'));
     await other.connect();
     await other.query('CREATE TABLE buffers (data bytea)');
     try {

@@ -171,7 +171,7 @@ delete from scratch where starts > '12:00'
 
 # These instants lie around midnight, and around the changes of Berlin's clocks.
 INSTANTS = """unnest('{2026-01-31 23:30+00, 2026-03-28 01:30+00, 2026-03-29 01:00+00, 2026-10-24 00:30+00, 2026-10-25 00:30+00,
-    2026-10-25 01:30:15.5+00, null}'::timestamptz[]) t order by t"""
+    2026-10-25 01:30:15.5+00, null}'::timestamptz[]) t order by t.t"""
 ZONED = """
 select t, array[t], t::text, t::date, date(t), t::timestamp, t::time, t::date::timestamptz, t::timestamp::text::timestamptz from ?
 select date_trunc('month', t), date_trunc('day', t), date_trunc('hour', t), extract(day from t), date_part('epoch', t) from ?

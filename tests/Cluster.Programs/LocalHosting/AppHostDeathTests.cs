@@ -28,10 +28,11 @@ public sealed class AppHostDeathTests : IDisposable
         await appHost.GoneAsync(family);
     }
 
+    /// <summary>The runtime does not start if they are closed.</summary>
     [Fact]
-    public async Task Kill9_WithTheStandardStreamsClosed_LeavesNoProcess()
+    public async Task Kill9_WithTheStandardStreamsOnTheNullDevice_LeavesNoProcess()
     {
-        await using var appHost = AppHostProcess.Start("exec \"$@\" <&- >&- 2>&-", _folder.FolderPath, ["--embedded"]);
+        await using var appHost = AppHostProcess.Start("exec \"$@\" </dev/null >/dev/null 2>&1", _folder.FolderPath, ["--embedded"]);
         await appHost.WaitUntilReadyAsync();
         var family = ProcessFamily.DescendantsOf(appHost.Id);
 

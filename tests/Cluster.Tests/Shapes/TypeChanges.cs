@@ -75,7 +75,12 @@ public static class TypeChanges
             Refused("Net", new PayWide(100, 19), StoredAs.Register, StoredAs.SagaState, StoredAs.Json, StoredAs.PushedEvent),
         ["property computed from others"] = new(Paid, typeof(PayWithGross), null, "Gross")
         {
-            Allowed = { [StoredAs.Register] = new PayWithGross(100, 19) { Gross = 0 }, [StoredAs.Json] = new PayWithGross(100, 19) },
+            Allowed =
+            {
+                [StoredAs.Register] = new PayWithGross(100, 19) { Gross = 0 },
+                [StoredAs.Json] = new PayWithGross(100, 19),
+                [StoredAs.PushedEvent] = new PayWithGross(100, 19),
+            },
         },
     };
 
