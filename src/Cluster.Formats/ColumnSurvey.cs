@@ -90,9 +90,6 @@ internal sealed partial class ColumnSurvey
     public bool HasCodes => Seen.HasFlag(Traits.Code)
         || (!Seen.HasFlag(Traits.FractionByPoint) && Codes * 2 > Texts && Codes * 100 >= Numbers);
 
-    /// <summary>Whether all numbers have the same count of digits, two or more, as postal codes and account numbers do.</summary>
-    public bool HasFixedWidth => int.IsPow2(_widths) && _widths >= 1 << 2;
-
     /// <summary>The percent or currency sign of the numbers, or zero.</summary>
     public char Unit => _unit.Sign;
 
@@ -148,7 +145,7 @@ internal sealed partial class ColumnSurvey
     {
         if (field.IsEmpty)
             Missing++;
-        else if (!SeeShortNumber(field, line))
+        else if (!SeeShortNumber(field, line) && !SeeIsoDay(field, line))
             SeeOther(field, line);
     }
 
@@ -268,6 +265,21 @@ internal sealed partial class ColumnSurvey
         return true;
     }
 
+    // Fast path for 2024-01-15. The last days of a month need the calendar.
+    private bool SeeIsoDay(ReadOnlySpan<byte> field, long line)
+    {
+        var isDay = field is [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _]
+            && Digits(field[..4]) >= 1000 && Digits(field[5..7]) is >= 1 and <= 12 && Digits(field[8..]) is >= 1 and <= 28;
+        if (!isDay)
+            return false;
+
+        Dates++;
+        NoNumber ??= At(field, line);
+        return true;
+
+        static int Digits(ReadOnlySpan<byte> text) => int.TryParse(text, NumberStyles.None, null, out var number) ? number : 0;
+    }
+
     private void SeeOther(ReadOnlySpan<byte> field, long line)
     {
         var isNotFinite = MissingValues.IsNotFinite(field);
@@ -318,7 +330,8 @@ internal sealed partial class ColumnSurvey
             Times++;
         if (hasMinutes && text.Count(':') == 2 && PlainValues.Duration(text) is not null)
             Durations++;
-        if (Code().IsMatch(text))
+        var isWord = char.IsLetter(text[0]) && text.ContainsAnyInRange('a', 'z');
+        if (!isWord && Code().IsMatch(text))
             Codes++;
     }
 

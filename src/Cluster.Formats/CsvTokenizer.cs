@@ -32,6 +32,7 @@ internal sealed partial class CsvTokenizer(
     private int _length;
     private long _discarded;
     private bool _isEnd;
+    private bool? _mayHaveLabel;
 
     /// <summary>Whether an unclosed quote is an ordinary character. Set for samples, which may be truncated.</summary>
     public bool IsLenient { get; init; }
@@ -96,6 +97,9 @@ internal sealed partial class CsvTokenizer(
         }
         return Count >= width;
     }
+
+    /// <summary>False if neither this row nor those around it have the label of a row of totals.</summary>
+    public bool MayHaveLabel() => _mayHaveLabel ??= TotalsRow.MayHaveLabel(_buffer.AsSpan(0, _length));
 
     /// <summary>Refuses a row that does not fit the table.</summary>
     /// <exception cref="TableException">See <see cref="Fits"/>.</exception>
@@ -177,6 +181,7 @@ internal sealed partial class CsvTokenizer(
         var read = text.ReadAtLeast(_buffer.AsSpan(_length), Math.Clamp(rest, 1, _buffer.Length - _length), throwOnEndOfStream: false);
         _isEnd = read == 0;
         _length += read;
+        _mayHaveLabel = null;
     }
 
     // Finds the fields of the row at _next. Returns where the next row begins, or null if the buffer ends before this one does.

@@ -18,8 +18,7 @@ internal static class ApiServiceCollectionExtensions
         services.AddProblemDetails();
         services.AddExceptionHandler<ProblemHandler>();
 
-        // Most generators of clients do not read OpenAPI 3.2 yet.
-        services.ConfigureAll<OpenApiOptions>(document => document.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1);
+        services.ConfigureAll<OpenApiOptions>(UseVersion31);
         services.AddOpenApi(document => document.AddDocumentTransformer((description, _, _) =>
         {
             description.Info.Title = "Cluster";
@@ -38,5 +37,21 @@ internal static class ApiServiceCollectionExtensions
             return Task.CompletedTask;
         }));
         return services;
+    }
+
+    /// <summary>Generators that know only OpenAPI 3.1 look for the type of a server-sent event in the schema of the response.</summary>
+    private static void UseVersion31(OpenApiOptions document)
+    {
+        document.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
+        document.AddOperationTransformer((operation, _, _) =>
+        {
+            foreach (var content in operation.Responses!.Values.SelectMany(answer => answer.Content?.Values ?? []))
+            {
+                if (content is OpenApiMediaType { ItemSchema.AnyOf: [var data, ..] } events)
+                    (events.Schema, events.ItemSchema) = (data, null);
+            }
+
+            return Task.CompletedTask;
+        });
     }
 }

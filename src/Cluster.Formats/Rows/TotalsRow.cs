@@ -47,6 +47,9 @@ internal static partial class TotalsRow
     /// <summary>Whether one of the first values of a row is a label.</summary>
     public static bool HasLabel(CsvTokenizer row)
     {
+        if (!row.MayHaveLabel())
+            return false;
+
         for (int column = 0, values = 0; column < row.Count && values < LabelFields; column++)
         {
             var field = row[column];

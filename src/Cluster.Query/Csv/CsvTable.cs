@@ -88,7 +88,8 @@ internal static partial class CsvTable
     {
         var columns = CsvColumn.Of(database, files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], table);
         var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)], table);
-        var (groups, first, missing) = (new List<FileGroup>(), files[0].Saved.Path, table.Options.Texts("nullstr"));
+        var (first, missing) = (files[0].Saved.Path, table.Options.Texts("nullstr"));
+        var groups = new List<(FileGroup Group, CsvFile File, ResultColumn[] Read)>();
         foreach (var file in files)
         {
             var sniffed = file.Sniffed!;
@@ -111,31 +112,34 @@ internal static partial class CsvTable
             }
 
             var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, {hive}";
-            groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions))
-            {
-                Csv = sniffed.Lines,
-                Where = RowsOfData(file, read, first),
-            });
+            groups.Add((new(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines }, file, read));
         }
 
-        var layouts = groups.GroupBy(group => (group.Options, group.Select, group.Where));
-        var reading = new TableReading([.. layouts.Select(same => same.First() with
+        var reading = new TableReading(Layouts(_ => true))
         {
-            Files = [.. same.SelectMany(group => group.Files)],
-            Csv = same.First().Csv! with { HasQuotes = same.Any(group => group.Csv!.HasQuotes) },
-        })])
-        {
+            GroupsFor = Layouts,
             IsSampled = isSampled,
             IsDivisible = files.TrueForAll(file => file.Sniffed!.HasPlainLines),
         };
         return isSampled || FindsRows(database, reading, files, columns) ? Described(reading, columns) : null;
+
+        FileGroup[] Layouts(Func<string, bool> isUsed) =>
+        [
+            .. groups.Select(one => one.Group with { Where = RowsOfData(one.File, one.Read, first, isUsed) })
+                .GroupBy(group => (group.Options, group.Select, group.Where))
+                .Select(same => same.First() with
+                {
+                    Files = [.. same.SelectMany(group => group.Files)],
+                    Csv = same.First().Csv! with { HasQuotes = same.Any(group => group.Csv!.HasQuotes) },
+                }),
+        ];
     }
 
     /// <summary>
     /// The condition that leaves out known totals. Beyond a sample, it fails for what may be an empty row or a repeated header. A column
-    /// that had no gaps suffices for that, so that DuckDB need not read the others.
+    /// that had no gaps suffices for that. It costs nothing if the query uses that column anyway.
     /// </summary>
-    private static string? RowsOfData(CsvFile file, ResultColumn[] read, string table)
+    private static string? RowsOfData(CsvFile file, ResultColumn[] read, string table, Func<string, bool> isUsed)
     {
         var (saved, names) = (file.Saved, Array.ConvertAll(read, column => SqlText.Identifier(column.Name)));
         if (saved.TotalsLabels.Count > 0)
@@ -144,7 +148,8 @@ internal static partial class CsvTable
         if (!file.IsSampled || saved.Surveys.Length == 1)
             return null;
 
-        var full = Array.FindIndex(saved.Surveys, survey => survey.Missing == 0);
+        var full = Enumerable.Range(0, saved.Surveys.Length).Where(column => saved.Surveys[column].Missing == 0)
+            .OrderByDescending(column => isUsed(read[column].Name)).FirstOrDefault(-1);
         var isEmpty = string.Join(" AND ", (full < 0 ? names : [names[full]]).Select(name => $"{name} IS NULL"));
         var key = Math.Max(full, 0);
         var isHeader = saved.Dialect.HasHeader && read[key].Type == ColumnReading.Text

@@ -22,6 +22,9 @@ internal static unsafe class NumberFunctions
     public const string Integer = "cluster_read_integer";
     public const string Double = "cluster_read_double";
 
+    /// <summary>Returns true for a text, and fails if it has spaces around it.</summary>
+    public const string Unpadded = "cluster_check_unpadded";
+
     /// <summary>A double keeps all digits of a number that is no longer than this.</summary>
     private const int ShortLength = 15;
 
@@ -34,6 +37,7 @@ internal static unsafe class NumberFunctions
     {
         Register(database, Integer, DuckDBType.BigInt, &ReadIntegers);
         Register(database, Double, DuckDBType.Double, &ReadDoubles);
+        Register(database, Unpadded, DuckDBType.Boolean, &CheckTexts);
     }
 
     private static void Register(
@@ -60,6 +64,9 @@ internal static unsafe class NumberFunctions
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void ReadDoubles(nint call, nint arguments, nint result) => Read<double, Doubles>(call, arguments, result);
+
+    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
+    private static void CheckTexts(nint call, nint arguments, nint result) => Read<bool, Texts>(call, arguments, result);
 
     // A worker may run only one query, which must not wait for tiered compilation.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
@@ -125,6 +132,13 @@ internal static unsafe class NumberFunctions
             value = (long)number;
             return fits;
         }
+    }
+
+    private readonly struct Texts : IParser<bool>
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public static bool TryParse(ReadOnlySpan<byte> field, bool comma, out bool value) =>
+            value = field is not ([(byte)' ', ..] or [.., (byte)' ']);
     }
 
     private readonly struct Doubles : IParser<double>

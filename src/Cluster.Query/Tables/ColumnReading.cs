@@ -100,8 +100,11 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     });
 
     /// <summary>The same reading of text, which fails for spaces around a value: only the file tells whether they are in quotes.</summary>
-    public ColumnReading WithoutSpaces(string file) =>
-        this with { Value = value => Value($"(CASE WHEN {HasSpaces(value)} THEN {Error(file)} ELSE {value} END)") };
+    public ColumnReading WithoutSpaces(string file) => this with
+    {
+        Value = value =>
+            Value($"(CASE WHEN {NumberFunctions.Unpadded}({value}, false, {SqlText.Quoted(MisfitIn(file))}) THEN {value} END)"),
+    };
 
     /// <summary>The expression that fails a query, so that it runs again with all rows inspected.</summary>
     public static string Error(string file) => $"error({SqlText.Quoted(MisfitIn(file))})";

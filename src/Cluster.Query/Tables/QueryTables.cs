@@ -299,7 +299,7 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
         if (!(reading.IsDefault && Directory.Exists(key)))
         {
             var isDivisible = reading is { IsDivisible: true, IsDefault: false } && reading.ForAllColumns?.IsNeededBy(uses) != true;
-            _groups[key] = isDivisible ? reading.Groups : [];
+            _groups[key] = isDivisible ? reading.For(uses).Groups : [];
         }
 
         return true;
@@ -308,7 +308,7 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
     /// <summary>The rows of a table for a query, or for one that reads all of it.</summary>
     private string Rows(Source source, TableUses? uses) => source.Reading.ForAllColumns is { } all && (uses is null || all.IsNeededBy(uses))
         ? all.Query(folder, source.Reading.FileColumns(JsonTable.Detecting.File, source.HasFileName), uses)
-        : source.Reading.Query(source.HasFileName);
+        : source.Reading.For(uses).Query(source.HasFileName);
 
     [GeneratedRegex("^Binder Error: (Referenced column|Could not find key|Column .* (does not exist|not found)|.* does not have a column)")]
     private static partial Regex UnknownName();

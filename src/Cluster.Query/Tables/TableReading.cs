@@ -28,6 +28,9 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>The expression for the name of a row's file.</summary>
     public string FileName { get; init; } = TableUses.FileName;
 
+    /// <summary>For CSV, gives groups with the same rows that are faster for a query which uses only some columns.</summary>
+    public Func<Func<string, bool>, IReadOnlyList<FileGroup>>? GroupsFor { get; init; }
+
     /// <summary>For JSON, another reading for queries that select all columns.</summary>
     public JsonTable.Detecting? ForAllColumns { get; init; }
 
@@ -69,6 +72,8 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
             .DistinctBy(column => column.Name, StringComparer.OrdinalIgnoreCase)
             .Select(column => $"{(keys.Contains(column.Name) ? "" : $"{column.Value} AS ")}{SqlText.Identifier(column.Name)}"));
     }
+
+    public TableReading For(TableUses? uses) => uses is null || GroupsFor is null ? this : this with { Groups = GroupsFor(uses.MayRead) };
 
     public string Query(bool withFileName)
     {
