@@ -92,7 +92,10 @@ internal static partial class CsvDetection
             : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
         dialect = dialect with
         {
-            HasHeader = hasHeader, Names = names, Syntax = dialect.Syntax | settings.Syntax, IsEdgeList = settings.IsEdgeList,
+            HasHeader = hasHeader,
+            Names = names,
+            Syntax = dialect.Syntax | settings.Syntax,
+            IsEdgeList = settings.IsEdgeList,
         };
         return (dialect, start with { Offset = start.Offset + skipped });
 
