@@ -156,9 +156,12 @@ precompile() {
   .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."
 }
 
+# Prints the result files that it reads the names of, with each element on a line of its own.
+elements() { xargs -r cat | sed 's/></>\n</g'; }
+
 # Prints a line for each test that skipped for a forbidden reason. Tests under Wine cannot use the tools of Linux.
 list_forbidden_skips() {
-  find "$results" -name '*.trx' ! -name 'wine-*' | xargs -r cat | awk -v reasons="$forbidden_skips" '
+  find "$results" -name '*.trx' ! -name 'wine-*' | elements | awk -v reasons="$forbidden_skips" '
     /<UnitTestResult / { skipped = /outcome="NotExecuted"/; match($0, /testName="[^"]*"/); name = substr($0, RSTART + 10, RLENGTH - 11); next }
     /<\/UnitTestResult>|<\/Results>/ { skipped = 0 }
     skipped && reasons != "" && $0 ~ reasons { gsub(/^ *|<[^>]*>/, ""); print "skipped without its tool: " name ": " $0; skipped = 0 }'
@@ -170,7 +173,7 @@ report() {
   files() { find "$results" -name '*.trx'; }
   count() { files | xargs -r cat | grep -o '<Counters [^>]*' | grep -o " $1=\"[0-9]*" | grep -o '[0-9]*$' | awk '{ n += $1 } END { print n + 0 }'; }
   echo "== the slowest classes, in seconds of all their tests"
-  files | xargs -r cat | sed -n 's/.*<UnitTestResult .*testName="\([^("]*\)\.[^.("]*[("].* duration="\([^"]*\)".*/\1:\2/p' |
+  files | elements | sed -n 's/.*<UnitTestResult .*testName="\([^("]*\)\.[^.("]*[("].* duration="\([^"]*\)".*/\1:\2/p' |
     awk -F: '{ took[$1] += $2 * 3600 + $3 * 60 + $4 } END { for (class in took) printf "%5d s  %s\n", took[class], class }' |
     sort -rn | sed -n 1,30p
   echo "== the parts"
@@ -184,7 +187,7 @@ report() {
     failed=$((failed + missing))
   fi
   # Each distinct error comes once more at the end, for whoever sees only the last lines. A broken fixture fails hundreds of tests.
-  files | xargs -r cat | awk '
+  files | elements | awk '
     /<UnitTestResult / { failed = /outcome="Failed"/; lines = 0; error = "" }
     /<UnitTestResult / && failed && match($0, /testName="[^"]*"/) { name = substr($0, RSTART + 10, RLENGTH - 11); print "failed: " name }
     failed && /<Message>/, /<\/ErrorInfo>/ {
