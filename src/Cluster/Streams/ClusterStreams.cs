@@ -89,7 +89,7 @@ public sealed class ClusterStreams
         }
 
         var code = await new Uploader(_grains).ShipAsync(assemblies, cancellationToken).ConfigureAwait(false);
-        plan = plan with { Assembly = code.Assembly };
+        plan = plan with { Assembly = code.Assembly, Revision = Guid.NewGuid() };
         await Index.AddAsync(plan.Name, cancellationToken).ConfigureAwait(false);
         try
         {

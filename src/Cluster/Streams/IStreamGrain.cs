@@ -7,6 +7,7 @@ namespace Cluster.Streams;
 internal interface IStreamGrain : IGrainWithStringKey
 {
     /// <summary>Stores and starts the stream, or resumes or upgrades it. Does nothing if the same build is already running.</summary>
+    /// <remarks>The plan's revision identifies the call. A late duplicate does not start a stream that has ended since.</remarks>
     /// <exception cref="ArgumentException">The upgrade would drop pieces that are not in <paramref name="mayDrop"/>.</exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken);

@@ -12,6 +12,20 @@ public sealed class PushedEventTests(StreamSilos cluster)
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Start_WhoseDuplicateArrivesAfterAStop_LeavesTheStreamStopped()
+    {
+        var stream = await cluster.Streams.From(new PushedEvents<int>()).ToView("hedged").StartAsync("hedged", Ended);
+        var grain = cluster.Silos[0].Services.GetRequiredService<IGrainFactory>().GetGrain<IStreamGrain>("hedged");
+        var plan = (await grain.LocateAsync(Ended))!.Plan;
+        await grain.StartAsync(plan, [], Ended);
+        await stream.StopAsync(Ended);
+
+        await grain.StartAsync(plan, [], Ended);
+
+        Assert.Equal(StreamState.Stopped, (await stream.GetStatusAsync(Ended)).State);
+    }
+
+    [Fact]
     public async Task Events_AreOnTwoSilos_UntilTheirEpochIsCommitted()
     {
         await Eventually.TrueAsync(

@@ -29,6 +29,7 @@ internal sealed class StreamGrain(
     private StoredStream? _stream;
     private StreamSilos? _cluster;
     private string? _leftBehind;
+    private Guid? _lastStart;
     private CancellationTokenSource? _aborting;
     private Task _driving = Task.CompletedTask;
 
@@ -74,21 +75,11 @@ internal sealed class StreamGrain(
     public Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken) => ChangeAsync(
         async () =>
         {
-            if (IsRunning && _stream!.Plan.IsSameBuild(plan))
-                return;
+            var isRunning = IsRunning && _stream!.Plan.IsSameBuild(plan);
+            if (!isRunning && plan.Revision != _lastStart)
+                await StartAsync(plan, mayDrop);
 
-            // The stored keys and results were computed under the first culture, so an upgrade keeps it.
-            plan = plan with { Culture = (_stream?.Plan ?? plan).Culture };
-            await builds.UseAsync(plan.Assembly);
-            await CheckAsync(plan);
-            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
-            var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
-            var before = stream.Plan;
-            stream = stream.Plan.IsSameBuild(plan)
-                ? stream with { Plan = await DescribeAsync(stream.Plan) }
-                : await UpgradeAsync(plan, mayDrop);
-            await RunAsync(stream);
-            await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
+            _lastStart = plan.Revision;
         },
         cancellationToken);
 
@@ -202,6 +193,22 @@ internal sealed class StreamGrain(
             },
             cancellationToken);
         return _stream?.Plan.Life != life;
+    }
+
+    private async Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop)
+    {
+        // The stored keys and results were computed under the first culture, so an upgrade keeps it.
+        plan = plan with { Culture = (_stream?.Plan ?? plan).Culture };
+        await builds.UseAsync(plan.Assembly);
+        await CheckAsync(plan);
+        plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
+        var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
+        var before = stream.Plan;
+        stream = stream.Plan.IsSameBuild(plan)
+            ? stream with { Plan = await DescribeAsync(stream.Plan) }
+            : await UpgradeAsync(plan, mayDrop);
+        await RunAsync(stream);
+        await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
     }
 
     private async Task RunAsync(StoredStream stream)
