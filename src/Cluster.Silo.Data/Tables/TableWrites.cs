@@ -4,13 +4,21 @@ using Cluster.Shared;
 namespace Cluster.Silo.Tables;
 
 /// <summary>Creates, appends to and replaces tables. A new table enters the catalog only after its first commit.</summary>
-internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, TimeProvider time)
+internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, TimeProvider time, ITableOwners? owners = null)
 {
     public const string ManagedRoot = "store://main/tables/";
 
     /// <summary>Validates a write, and chooses the folder of a new table unless a location is given.</summary>
-    public async Task<TableWrite> BeginAsync(
-        string name, WriteMode mode, string operationId, string? location, CancellationToken cancellationToken)
+    public Task<TableWrite> BeginAsync(
+        string name, WriteMode mode, string operationId, string? location, CancellationToken cancellationToken) =>
+            BeginAsync(name, mode, operationId, location, isOwner: false, cancellationToken);
+
+    /// <summary>Begins an append by a stream that may own the table.</summary>
+    public Task<TableWrite> BeginAsOwnerAsync(string name, CancellationToken cancellationToken) =>
+        BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, isOwner: true, cancellationToken);
+
+    private async Task<TableWrite> BeginAsync(
+        string name, WriteMode mode, string operationId, string? location, bool isOwner, CancellationToken cancellationToken)
     {
         TableCatalog.CheckName(name);
         var application = LogState.OperationPrefix + operationId;
@@ -33,6 +41,8 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         {
             ThrowIfConflict(write, table.Schema, table);
             TableSubset.ThrowIfUnwritable(table);
+            if (!isOwner && owners is not null)
+                await owners.ThrowIfOwnedAsync(write.Name, table, cancellationToken);
         }
 
         await log.Store.CheckWritableAsync(cancellationToken);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
@@ -11,7 +10,7 @@ namespace Cluster.Silo.Streams.Mirrors;
 /// Tells a query that a table is not up to date with the database that a stream follows for it. The table's log names its streams, and
 /// each version of a plain copy has its own warning.
 /// </summary>
-internal sealed partial class CopyWarnings(StreamFinder finder, TimeProvider time)
+internal sealed class CopyWarnings(StreamFinder finder, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -21,9 +20,7 @@ internal sealed partial class CopyWarnings(StreamFinder finder, TimeProvider tim
         if (own is null && table.State.Setting(CopyHeading.Setting) is "")
             return null;
 
-        var writers = table.State.Transactions.Keys.Select(id => Application().Match(id)).Where(match => match.Success)
-            .Select(match => (Stream: match.Groups["stream"].Value, Life: Guid.Parse(match.Groups["life"].Value))).Distinct();
-        foreach (var stream in writers.GroupBy(writer => writer.Stream, writer => writer.Life))
+        foreach (var stream in CopyOwners.StreamsOf(table))
         {
             try
             {
@@ -39,9 +36,6 @@ internal sealed partial class CopyWarnings(StreamFinder finder, TimeProvider tim
 
         return null;
     }
-
-    [GeneratedRegex(@"^cluster-stream-(?<stream>.+)\.[0-9]+-(?<life>[0-9a-f]{32})")]
-    private static partial Regex Application();
 
     private async Task<string?> FindAsync(string name, string? own, IGrouping<string, Guid> lives, CancellationToken cancellationToken)
     {

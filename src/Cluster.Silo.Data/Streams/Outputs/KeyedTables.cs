@@ -36,7 +36,7 @@ internal sealed class KeyedTables(
     /// <summary>Creates a table, unless it exists. Enables deletion vectors on request, also for an existing table.</summary>
     public async Task CreateAsync(string name, TableSchema schema, bool deletionVectors, CancellationToken cancellationToken)
     {
-        if (await writes.BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken) is { Schema: null } write)
+        if (await writes.BeginAsOwnerAsync(name, cancellationToken) is { Schema: null } write)
             await writes.CommitAsync(write with { FileRetention = FileRetention }, schema, [], cancellationToken);
 
         if (deletionVectors)
@@ -56,7 +56,7 @@ internal sealed class KeyedTables(
 
     /// <exception cref="TableException">The table is missing.</exception>
     public async Task<TableWrite> FindAsync(string name, CancellationToken cancellationToken) =>
-        await writes.BeginAsync(name, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken) is { Schema: not null } write
+        await writes.BeginAsOwnerAsync(name, cancellationToken) is { Schema: not null } write
             ? write
             : throw new TableException($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
 

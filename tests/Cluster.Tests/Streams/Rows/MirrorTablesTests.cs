@@ -47,6 +47,87 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         await ExecuteAsync("UPDATE crm.audit SET n = 3");
     }
 
+    [LongTheory]
+    [InlineData("owned.ledger")]
+    [InlineData("owned.*")]
+    public async Task Copy_RefusesOtherWriters_UntilItIsRemoved(string source)
+    {
+        await ExecuteAsync("""
+            DROP SCHEMA IF EXISTS owned CASCADE; CREATE SCHEMA owned;
+            CREATE TABLE owned.ledger (id int PRIMARY KEY); CREATE TABLE owned.others (id int PRIMARY KEY)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', '{source}'), follow_postgres('shop', 'owned.others')");
+        await RefusesAsync($"CREATE STREAM second_{Name} MIRROR follow_postgres('shop', 'owned.others') AS ledger");
+        await RefusesAsync($"CREATE STREAM second_{Name} INTO TABLE ledger KEY (id) AS FROM follow_postgres('shop', 'owned.others')");
+        await ExecuteAsync("INSERT INTO owned.ledger VALUES (1), (2)");
+        await FollowsAsync("ledger", "owned.ledger");
+
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        await RefusesAsync("DELETE FROM ledger WHERE id = 1");
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+        await RefusesAsync("INSERT INTO ledger VALUES (9)");
+        await RefusesAsync("ALTER TABLE ledger ADD COLUMN note TEXT");
+        await RefusesAsync("RESTORE ledger TO VERSION 0");
+        await RefusesAsync("CREATE OR REPLACE TABLE ledger AS SELECT 9 AS id");
+        await Sql.RunAsync("OPTIMIZE ledger");
+        await FollowsAsync("ledger", "owned.ledger");
+
+        await Sql.RunAsync($"ALTER STREAM {Name} REMOVE ledger");
+        await Sql.RunAsync("DELETE FROM ledger WHERE id = 1");
+        await Sql.RunAsync($"DROP STREAM {Name}");
+        await Sql.RunAsync("INSERT INTO others VALUES (9)");
+        Assert.Equal("2,9", await Sql.TextAsync("FROM ledger, others"));
+        await Sql.RunAsync("DROP TABLE ledger");
+        await Sql.RunAsync("DROP TABLE others");
+
+        async Task RefusesAsync(string statement) => Assert.Contains(
+            $"ledger is a copy of the stream {Name}",
+            (await Assert.ThrowsAsync<SqlFailedException>(() => Sql.RunAsync(statement))).Message,
+            StringComparison.Ordinal);
+    }
+
+    /// <summary>Servers from before May 2025 never send the changes of a table that was published during a write to it.</summary>
+    [LongFact]
+    public async Task Table_ThatIsAddedDuringAWrite_GetsItsLaterChanges()
+    {
+        await ExecuteAsync("CREATE TABLE early (id int PRIMARY KEY); CREATE TABLE added (id int PRIMARY KEY)");
+        await MirrorAsync("early");
+        await using var writer = await OpenAsync();
+        await ExecuteAsync(writer, "BEGIN; INSERT INTO added VALUES (1)");
+
+        await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'added')");
+        await Eventually.GivesAsync(
+            () => QueryAsync("""
+                SELECT 'published' FROM pg_publication_tables WHERE tablename = 'added'
+                UNION ALL SELECT 'waiting' FROM pg_locks WHERE relation = 'added'::regclass AND NOT granted
+                """),
+            found => found.Count > 0);
+        await ExecuteAsync(writer, "COMMIT");
+        await FollowsAsync("added");
+        await ExecuteAsync("INSERT INTO added VALUES (2), (3)");
+
+        await FollowsAsync("added");
+    }
+
+    [LongFact]
+    public async Task Migration_ThatDeletesRowsBetweenTwoKeys_RunsWithTheFullReplicaIdentity()
+    {
+        const string Migration = """
+            ALTER TABLE likes DROP CONSTRAINT likes_pkey;
+            DELETE FROM likes a USING likes b WHERE a.who = b.who AND a.id > b.id;
+            ALTER TABLE likes DROP COLUMN id, ADD PRIMARY KEY (who)
+            """;
+        await ExecuteAsync("CREATE TABLE likes (id serial PRIMARY KEY, who int NOT NULL); INSERT INTO likes (who) VALUES (1), (1), (2)");
+        await MirrorAsync("likes");
+
+        await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync(Migration));
+        await ExecuteAsync($"ALTER TABLE likes REPLICA IDENTITY FULL; {Migration}; ALTER TABLE likes REPLICA IDENTITY DEFAULT");
+        await StatusAsync(status => status.Copies.Single().State == TableCopyState.Stopped);
+        await Sql.RunAsync($"ALTER STREAM {Name} REFRESH likes");
+
+        await FollowsAsync("likes");
+    }
+
     [LongFact]
     public async Task Command_AddsRemovesAndRefillsCopies_OneByOne()
     {

@@ -14,7 +14,7 @@ internal sealed record ChangeRun(StatementAttempt Attempt, ChangeTarget Target, 
 /// <summary>Runs the statements that change an existing table. After a conflict, a statement runs again over the newest version.</summary>
 internal sealed class ChangeStatements(
     TableStatements rows, FileRewriter rewriter, QueryRunner queries, QueryWorkers workers, TableCatalog catalog, DeltaTables tables,
-    CatalogStatements names, FileStores stores, TimeProvider time)
+    CatalogStatements names, FileStores stores, TimeProvider time, ITableOwners? owners = null)
 {
     private const int MaxRuns = 100;
 
@@ -133,6 +133,9 @@ internal sealed class ChangeStatements(
         {
             var table = await tables.ReadAsync(entry.Location!, null, stop).ConfigureAwait(false);
             var edit = new TableEdit(entry.Name, table, attempt.OperationId, tables, time) { Epoch = epoch };
+            if (epoch is null && owners is not null && edit.FindVersion(table) is null)
+                await owners.ThrowIfOwnedAsync(entry.Name, table, stop).ConfigureAwait(false);
+
             var run = new ChangeRun(attempt, new(entry.Name, table), edit, new(table.Location, table.Schema));
             if ((edit.FindVersion(table) ?? await TryCommitAsync(run, operation, prepare, stop).ConfigureAwait(false)) is { } version)
                 return (entry.Name, version, RowCounts.Of(await table.Log.ReadCommitAsync(version, stop).ConfigureAwait(false)));

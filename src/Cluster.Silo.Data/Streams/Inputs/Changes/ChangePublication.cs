@@ -62,10 +62,11 @@ internal sealed class ChangePublication(string name)
     public async Task AlterAsync(NpgsqlConnection connection, string verb, string table, CancellationToken cancellationToken)
     {
         var alter = $"ALTER PUBLICATION {name} {verb} TABLE {table}";
+        var withoutWriters = verb == "ADD" && MissesBusyTables(connection) ? $"LOCK TABLE {table} IN SHARE MODE; " : "";
         try
         {
             await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-            await connection.ExecuteAsync($"SET LOCAL lock_timeout = '1500ms'; {alter}", [], cancellationToken);
+            await connection.ExecuteAsync($"SET LOCAL lock_timeout = '1500ms'; {withoutWriters}{alter}", [], cancellationToken);
             await transaction.CommitAsync(cancellationToken);
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
@@ -94,6 +95,11 @@ internal sealed class ChangePublication(string name)
 
     public Task DropAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {name}", [], cancellationToken);
+
+    /// <summary>Whether the server never sends the changes of a table that was published while a transaction wrote to it.</summary>
+    private static bool MissesBusyTables(NpgsqlConnection connection) => connection.PostgreSqlVersion
+        is { Major: 13, Minor: < 21 } or { Major: 14, Minor: < 18 } or { Major: 15, Minor: < 13 } or { Major: 16, Minor: < 9 }
+        or { Major: 17, Minor: < 5 };
 
     private static bool ChecksGeneratedColumns(NpgsqlConnection connection) => connection.PostgreSqlVersion.Major >= 18;
 
