@@ -31,6 +31,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         }
 
         Assert.Equal(0, (await StatusAsync(status => status.Stages.Count > 0)).Stages.Sum(stage => stage.Entries));
+        await Sql.RunAsync($"DROP STREAM {Name}");
         await Sql.RefusesAsync($"CREATE STREAM again MIRROR {shop.Follow("orders")} AS my_orders", "would replace");
     }
 
