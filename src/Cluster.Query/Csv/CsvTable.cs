@@ -155,15 +155,10 @@ internal static partial class CsvTable
         var isHeader = saved.Dialect.HasHeader && read[key].Type == ColumnReading.Text
             ? $" OR {names[key]} = {SqlText.Quoted(saved.Dialect.Names[key])}"
             : "";
-        return $"CASE WHEN {isEmpty}{isHeader}{JoinsRows(file, names)} THEN {ColumnReading.Error(table)} ELSE true END";
+        var texts = names.Where((_, column) => file.MayJoinRows && file.Type(column) is null or ColumnReading.Text);
+        var joinsRows = string.Concat(texts.Select(name => $" OR contains({name}::VARCHAR, chr(10))"));
+        return $"CASE WHEN {isEmpty}{isHeader}{joinsRows} THEN {ColumnReading.Error(table)} ELSE true END";
     }
-
-    /// <summary>Many programs write TSV without quoting, so two later quotes may join rows. This check must read all text.</summary>
-    private static string JoinsRows(CsvFile file, string[] names) =>
-        file is { Saved: { HasLineBreaks: false, Dialect.Separator: (byte)'\t' }, Sniffed.Lines.Quote: not null }
-            ? string.Concat(names.Where((_, column) => file.Type(column) is null or ColumnReading.Text)
-                .Select(name => $" OR contains({name}::VARCHAR, chr(10))"))
-            : "";
 
     /// <summary>Adds the removal of markers and spaces to a reading. Returns null if only a copy can tell the spaces apart.</summary>
     private static ColumnReading? Cleaned(ColumnReading reading, CsvFile file, CsvColumn column, string[] missing, string table)

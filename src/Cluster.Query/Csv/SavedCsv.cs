@@ -66,6 +66,9 @@ internal sealed class SavedCsv
 
     public bool HasQuotes { get; private init; }
 
+    /// <summary>Whether a value in the inspected rows is in quotes.</summary>
+    public bool HasQuotedValues { get; private set; }
+
     /// <summary>Whether a value in the inspected rows has a line break.</summary>
     public bool HasLineBreaks { get; private set; }
 
@@ -247,6 +250,7 @@ internal sealed class SavedCsv
         {
             var field = row[column];
             var isQuoted = row.IsQuoted(column);
+            HasQuotedValues |= isQuoted;
             var isMarker = field.IsEmpty ? isQuoted
                 : (MissingValues.Contains(field) && !MissingValues.IsNotFinite(field)) || IsDeclaredMissing(field);
             if (isMarker)
