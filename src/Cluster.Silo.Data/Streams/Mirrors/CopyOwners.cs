@@ -37,7 +37,10 @@ internal sealed partial class CopyOwners(StreamFinder finder) : ITableOwners
     private async Task<bool> CopiesAsync(IGrouping<string, Guid> lives, string name, CancellationToken cancellationToken)
     {
         var plan = (await finder.LocateAsync(lives.Key, cancellationToken))?.Plan;
-        if (plan is null || !lives.Contains(plan.Life) || MirrorPlan.Find(plan) is not { Output: var output } || output.Removed.Any(IsIt))
+        if (plan is null || !lives.Contains(plan.Life))
+            return false;
+
+        if (MirrorPlan.Find(plan) is not { Output: var output } || output.Removed.Any(IsIt))
             return false;
 
         if (output.Tables.Any(IsIt))
