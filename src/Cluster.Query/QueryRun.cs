@@ -25,7 +25,7 @@ internal static class QueryRun
             {
                 try
                 {
-                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables)) with { Warnings = tables.Warnings };
+                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables));
                 }
                 catch (DuckDBException failure)
                     when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure) || tables.EditsLessAfter(failure))
@@ -79,7 +79,7 @@ internal static class QueryRun
         FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
         FolderTables.RefuseOtherCase(database, request.IsTree ? [] : finder.UnlistedPaths());
         if (!request.IsTree)
-            uses.RefuseCallsWithoutRules(database);
+            uses.RefuseCallsWithoutRules(database, parameters);
 
         var files = ViewTables.Create(database, request.Views, query.Tables.Where(name => CatalogTables.Find(name) is null));
         var written = text;
@@ -128,7 +128,7 @@ internal static class QueryRun
             CatalogTables.Create(database, query.Tables, columns: null);
 
         if (request.Slice.Length > 0)
-            SliceTable.Create(database, FileSlice.Read(request.Slice), uses.Columns, stored.Folder, request.SpillBytes);
+            SliceTable.Create(database, request, uses.Columns, stored.Folder);
 
         if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
             database, text, query with { Tree = uses.WithAliases(tree) }, uses, parameters, tables.Groups, request) is { } analysis)
@@ -144,7 +144,8 @@ internal static class QueryRun
 
         CatalogTables.Create(database, query.Tables, uses.Columns);
         StoreFiles.FetchNoted();
-        tables.CheckCompressed(database);
+        tables.CheckLaterRows(database, query, uses);
+        TextFiles.CheckCompressed(database, request.Threads);
 
         // A statement that writes converts its input anyway.
         if (request.Output.Length == 0)

@@ -11,7 +11,6 @@ namespace Cluster.Query;
 internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed, CsvSettings settings)
 {
     private ColumnForm[] _forms = ColumnForm.Decide(saved.Surveys, saved.Dialect.Separator, settings.DecimalComma, settings.DayFirst);
-    private bool? _mayJoinRows;
 
     public SavedCsv Saved => saved;
 
@@ -21,9 +20,6 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed, CsvSettings s
     public List<string> Paths { get; } = [saved.Path];
 
     public bool IsSampled => !saved.IsWhole || Paths.Count > 1;
-
-    /// <inheritdoc cref="LateQuotes.MayJoinRows"/>
-    public bool MayJoinRows => _mayJoinRows ??= LateQuotes.MayJoinRows(this);
 
     /// <summary>Inspects the first rows of a file, or all. Returns null for a file that has only blank lines.</summary>
     /// <exception cref="TableException">The file is not text, or a row does not fit the table in any dialect.</exception>

@@ -112,13 +112,15 @@ internal static partial class CsvTable
             }
 
             var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, {hive}";
-            groups.Add((new(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines }, file, read));
+            var group = new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions));
+            groups.Add((group with { Csv = sniffed.Lines, Search = SignsOf(file, table.Options) }, file, read));
         }
 
         var reading = new TableReading(Layouts(_ => true))
         {
             GroupsFor = Layouts,
             IsSampled = isSampled,
+            FirstRows = files[0].Saved.Rows,
             IsDivisible = files.TrueForAll(file => file.Sniffed!.HasPlainLines),
         };
         return isSampled || FindsRows(database, reading, files, columns) ? Described(reading, columns) : null;
@@ -126,7 +128,7 @@ internal static partial class CsvTable
         FileGroup[] Layouts(Func<string, bool> isUsed) =>
         [
             .. groups.Select(one => one.Group with { Where = RowsOfData(one.File, one.Read, first, isUsed) })
-                .GroupBy(group => (group.Options, group.Select, group.Where))
+                .GroupBy(group => (group.Options, group.Select, group.Where, group.Search))
                 .Select(same => same.First() with
                 {
                     Files = [.. same.SelectMany(group => group.Files)],
@@ -155,9 +157,14 @@ internal static partial class CsvTable
         var isHeader = saved.Dialect.HasHeader && read[key].Type == ColumnReading.Text
             ? $" OR {names[key]} = {SqlText.Quoted(saved.Dialect.Names[key])}"
             : "";
-        var texts = names.Where((_, column) => file.MayJoinRows && file.Type(column) is null or ColumnReading.Text);
-        var joinsRows = string.Concat(texts.Select(name => $" OR contains({name}::VARCHAR, chr(10))"));
-        return $"CASE WHEN {isEmpty}{isHeader}{joinsRows} THEN {ColumnReading.Error(table)} ELSE true END";
+        return $"CASE WHEN {isEmpty}{isHeader} THEN {ColumnReading.Error(table)} ELSE true END";
+    }
+
+    private static LateSigns? SignsOf(CsvFile file, ReadOptions options)
+    {
+        var separator = options.ForDuckDb.Contains("delim") && options.Text("delim") is [var own, ..] ? own : file.Sniffed!.Lines.Delimiter;
+        var doubtsQuotes = (file.Saved.Dialect.Syntax & (RowSyntax.NoQuotes | RowSyntax.TrustedQuotes)) == 0;
+        return file.IsSampled ? new LateSigns(separator, doubtsQuotes ? file.Saved.Surveys.Length : 0, Keys: []) : null;
     }
 
     /// <summary>Adds the removal of markers and spaces to a reading. Returns null if only a copy can tell the spaces apart.</summary>
@@ -226,13 +233,14 @@ internal static partial class CsvTable
             return ColumnReading.Number(column.Type, decimalComma: true, table);
 
         // Long numbers in the sample show that a program has printed doubles, which DuckDB reads faster.
-        var hasDoubles = column.Type == "DOUBLE"
-            && (survey.Seen.HasFlag(ColumnSurvey.Traits.Floating) || survey.WholeDigits + survey.FractionDigits > FileColumn.DoubleDigits);
+        var hasDoubles = column.Type == "DOUBLE" && survey.WholeDigits + survey.FractionDigits > FileColumn.DoubleDigits;
+        var staysDouble = column.Type == "DOUBLE" && survey.Seen.HasFlag(ColumnSurvey.Traits.Floating);
         return !form.IsPlain ? null
             : column.Typed is not null ? ColumnReading.NumberText(table)
             : isExact && isSampled ? ColumnReading.Unsettled(column.Type, table)
-            : file.IsSampled && !hasDoubles ? ColumnReading.Number(column.Type, decimalComma: false, table)
-            : ColumnReading.Plain(column.Type);
+            : !file.IsSampled || staysDouble ? ColumnReading.Plain(column.Type)
+            : hasDoubles && survey.WholeDigits < ColumnReading.LargeDigits ? ColumnReading.SmallDouble(table)
+            : ColumnReading.Number(column.Type, decimalComma: false, table);
     }
 
     [GeneratedRegex("^%[dm](.)%[dm]")]

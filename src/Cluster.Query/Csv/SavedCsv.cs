@@ -66,12 +66,6 @@ internal sealed class SavedCsv
 
     public bool HasQuotes { get; private init; }
 
-    /// <summary>Whether a value in the inspected rows is in quotes.</summary>
-    public bool HasQuotedValues { get; private set; }
-
-    /// <summary>Whether a value in the inspected rows has a line break.</summary>
-    public bool HasLineBreaks { get; private set; }
-
     /// <summary>Whether the text has quotes as some programs write them: single ones, or double ones after a backslash.</summary>
     public bool HasOtherQuotes { get; private init; }
 
@@ -241,7 +235,6 @@ internal sealed class SavedCsv
     private void See(CsvTokenizer row)
     {
         Rows++;
-        HasLineBreaks |= row.NextLine > row.Line + 1;
         IsUntidy |= row.Count < Surveys.Length;
         for (var column = row.Count; column < Surveys.Length; column++)
             Surveys[column].SeeCutOff(row.Line);
@@ -250,7 +243,6 @@ internal sealed class SavedCsv
         {
             var field = row[column];
             var isQuoted = row.IsQuoted(column);
-            HasQuotedValues |= isQuoted;
             var isMarker = field.IsEmpty ? isQuoted
                 : (MissingValues.Contains(field) && !MissingValues.IsNotFinite(field)) || IsDeclaredMissing(field);
             if (isMarker)

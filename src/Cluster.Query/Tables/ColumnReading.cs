@@ -19,6 +19,9 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     public const string Nanoseconds = "TIMESTAMP_NS";
     public const string TimestampWithZone = "TIMESTAMP WITH TIME ZONE";
 
+    /// <summary>With this many digits before the point, a double may have lost the cents.</summary>
+    public const int LargeDigits = 12;
+
     private const int MaxDigits = 38;
     private const string Misfit = "does not fit the type of its first rows";
 
@@ -53,6 +56,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     public static ColumnReading Number(string type, bool decimalComma, string file) => new(type, Text, value =>
         $"{(type == "BIGINT" ? NumberFunctions.Integer : NumberFunctions.Double)}"
         + $"({value}, {decimalComma}, {SqlText.Quoted(MisfitIn(file))})");
+
+    /// <summary>Reads doubles, but none of <see cref="LargeDigits"/>.</summary>
+    public static ColumnReading SmallDouble(string file) =>
+        new("DOUBLE", "DOUBLE", value => $"CASE WHEN abs({value}) >= 1e{LargeDigits} THEN {Error(file)} ELSE {value} END");
 
     /// <summary>Reads times of day or durations, but not AM and PM.</summary>
     public static ColumnReading Clock(string type, string file) => new(type, Text, value =>

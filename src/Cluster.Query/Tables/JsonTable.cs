@@ -15,9 +15,6 @@ internal static partial class JsonTable
     /// <summary>Matches the number of files that DuckDB samples for type inference.</summary>
     private const int SampleFiles = 32;
 
-    /// <summary>With this many digits before the point, a double may have lost the cents.</summary>
-    private const int LargeDigits = 12;
-
     private const string Everything = "sample_size = -1, maximum_sample_files = -1";
 
     /// <summary>How the files are read. With <paramref name="isWhole"/> all their records are inspected.</summary>
@@ -33,13 +30,15 @@ internal static partial class JsonTable
         var format = options.Text("format") is { } named and not "auto" ? named : isDelimited ? "newline_delimited" : "auto";
         var layout = $"format = {SqlText.Quoted(format)}, {hive}{options.Sql("ignore_errors", "maximum_object_size")}";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
-        var leaves = columns.Zip(types).SelectMany(column => column.Second.Leaves(SqlText.Identifier(column.First.Name))
-            .Select((leaf, place) => (column.First.Name, Place: place, leaf.Leaf, leaf.Values)))
-            .Where(leaf => IsConverted(leaf.Leaf)).ToList();
         var asText = $"read_json({Database.List(files)}, {Options(TextIfConverted)})";
         if (!AreKeys(database, columns, asText))
             return JsonKeys.Reading(database, new FileGroup(files, table.Function, $"{Everything}, {hive}{given}"));
 
+        var all = columns.Zip(types).SelectMany(column => column.Second.Leaves(SqlText.Identifier(column.First.Name))
+            .Select((leaf, place) => (column.First.Name, Place: place, leaf.Leaf, leaf.Values))).ToList();
+        var texts = all.Where(leaf => leaf.Leaf.Text == ColumnReading.Text && !typed.ContainsKey(leaf.Name)).Select(leaf => leaf.Values);
+        var dates = JsonDates.Among(database, [.. texts], asText, isWhole);
+        var leaves = all.FindAll(leaf => IsConverted(leaf.Leaf) || dates.Contains(leaf.Values));
         var surveys = Survey(database, asText, [.. leaves.Select(leaf => leaf.Values)], isWhole, out var records);
         var isSampled = !isWhole && (records >= TableReadings.SampleRows || files.Count > SampleFiles);
         var forms = ColumnForm.Decide(surveys, (byte)',', decimalComma: false, dayFirst: null);
@@ -75,11 +74,15 @@ internal static partial class JsonTable
             }),
             partitions);
         var example = columns.Zip(types, (column, type) => $"{JsonSerializer.Serialize(column.Name)}: {type.Example(Example)}");
+        var group = new FileGroup(files, "read_json", Options(leaf => Of(leaf).ReadAs), select);
+        var sparse = columns.Select(column => column.Name).Where(name => isSampled && !alwaysThere.Contains(name)).ToList();
         var reading = typed.Count > 0 || forms.Any(form => form.Digits is not null)
             ? JsonText.Reading(objects with { Select = select }, Columns(leaf => Of(leaf).ReadAs), partitions)
-            : new TableReading([new FileGroup(files, "read_json", Options(leaf => Of(leaf).ReadAs), select)])
+            : new TableReading([group])
             {
                 IsSampled = isSampled,
+                FirstRows = files.Count > SampleFiles ? 0 : records,
+                GroupsFor = isUsed => [sparse.Where(isUsed).ToList() is [_, ..] keys ? group with { Search = new(' ', 0, keys) } : group],
                 ForAllColumns = !isSampled ? null : new Detecting(
                     files, $"{{{string.Join(", ", example)}}}", hive + options.Sql(options.ForJson.Except(["format"])), select, columns),
             };
@@ -88,7 +91,7 @@ internal static partial class JsonTable
             OwnColumns = columns.ConvertAll(column => column.Name),
             Doubts = [.. from leaf in leaves.Index()
                          let doubt = forms[leaf.Index].Doubt
-                         where doubt is not null && leaf.Item.Leaf.Text == "JSON"
+                         where doubt is not null && (leaf.Item.Leaf.Text == "JSON" || doubt.Kind == DoubtKind.StrayText)
                          let place = doubt.Describe(files.Count == 1 ? files[0] : $"{files[0]} and the files after it", leaf.Item.Name)
                          select new ColumnDoubt(leaf.Item.Name, leaf.Item.Place, $"{place} {ColumnDoubt.Remedy(leaf.Item.Name)}")],
         };
@@ -161,26 +164,12 @@ internal static partial class JsonTable
             return new ColumnReading(ColumnReading.Text, ColumnReading.Text, value => $"trim({value}::VARCHAR, '\"')");
         }
 
-        if (survey.NoNumber?.Value is { } first && DayOrMonthFirst().IsMatch(first))
-        {
-            if (isSampled && form.DayFirst is null)
-                return ColumnReading.Unsettled(type, file);
+        if (JsonDates.Reading(file, column, survey, form, isSampled) is { } dates)
+            return dates;
 
-            if (form.Doubt is { Kind: DoubtKind.DateOrder } doubt)
-            {
-                return ColumnReading.Refused(type, $"'{column}' is '{doubt.Value}' in record {doubt.Line} of {file}, "
-                    + "and no other date tells the order of day, month and year. "
-                    + $"Give the format: FROM read_json({SqlText.Quoted(file)}, dateformat = '%d-%m-%Y').");
-            }
-
-            var day = form.DayFirst == false ? "%m-%d-%Y" : "%d-%m-%Y";
-            return form.Kind == ValueKind.Date && FourDigitYear().IsMatch(first)
-                ? ColumnReading.Formatted(type, file, day, $"{day} %H:%M:%S", $"{day} %H:%M:%S.%f", $"{day} %I:%M:%S %p")
-                : ColumnReading.Plain(ColumnReading.Text);
-        }
-
-        if (isSampled && type == "DOUBLE" && survey.WholeDigits < LargeDigits && !survey.Seen.HasFlag(ColumnSurvey.Traits.Floating))
-            return new(type, type, value => $"CASE WHEN abs({value}) >= 1e{LargeDigits} THEN {ColumnReading.Error(file)} ELSE {value} END");
+        var isSmall = survey.WholeDigits < ColumnReading.LargeDigits && !survey.Seen.HasFlag(ColumnSurvey.Traits.Floating);
+        if (isSampled && type == "DOUBLE" && isSmall)
+            return ColumnReading.SmallDouble(file);
 
         return form is { HasNanoseconds: true, HasOffset: false } ? ColumnReading.Checked(ColumnReading.Nanoseconds, file, asText: true)
             : type == ColumnReading.Timestamp ? ColumnReading.InUtc(file)
@@ -223,12 +212,6 @@ internal static partial class JsonTable
 
     [GeneratedRegex(@"^C\d+$|_\d+$")]
     private static partial Regex MadeUpName();
-
-    [GeneratedRegex(@"^\d\d?-\d\d?-")]
-    private static partial Regex DayOrMonthFirst();
-
-    [GeneratedRegex(@"-\d{4}")]
-    private static partial Regex FourDigitYear();
 
     /// <summary>
     /// A reading that fails for a key that first occurs beyond the sample; with given columns DuckDB would skip it.

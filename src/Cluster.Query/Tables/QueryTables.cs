@@ -22,7 +22,6 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
     private readonly HashSet<string> _inspectWhole = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Source> _sources = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IReadOnlyList<FileGroup>> _groups = new(StringComparer.Ordinal);
-    private readonly List<string> _typeWarnings = [];
     private readonly Dictionary<int, Source> _places = [];
     private readonly Dictionary<string, Dictionary<string, TypedColumn>> _types = new(StringComparer.Ordinal);
 
@@ -33,8 +32,6 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
 
     /// <summary>The file groups of each table that is not left to DuckDB. Empty for a table that cannot be split across silos.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
-
-    public IReadOnlyList<string> Warnings => [.. _typeWarnings.Distinct()];
 
     public IEnumerable<Source> Sources => _sources.Values;
 
@@ -50,13 +47,10 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
     public void BeginAttempt()
     {
         _types.Clear();
-        _typeWarnings.Clear();
         _inferred.Clear();
     }
 
     public Source? SourceOf(JsonObject table) => TableUses.PlaceOf(table) is { } place ? _places.GetValueOrDefault(place) : null;
-
-    public void Warn(string warning) => _typeWarnings.Add(warning);
 
     /// <summary>Sets the types for the next <see cref="Create"/>.</summary>
     public void Retype(Source source, Dictionary<string, TypedColumn> types)
@@ -219,15 +213,13 @@ internal sealed partial class QueryTables(WorkerRequest request, string folder, 
         return sampled.Count > 0;
     }
 
-    /// <summary>Checks the compressed files. One that may end with totals fails a query that has inspected only its first rows.</summary>
-    public void CheckCompressed(DuckDBConnection database)
+    /// <inheritdoc cref="LateRows.Check"/>
+    public void CheckLaterRows(DuckDBConnection database, CheckedQuery query, TableUses uses)
     {
-        foreach (var file in TextFiles.CheckCompressed(database, request.Threads))
-        {
-            var sampled = Sources.Where(source => source is { Reading.IsSampled: true, Files.Function: "read_csv" });
-            if (sampled.Any(source => source.Files.Files.Contains(file)) || request.Slice.Length > 0)
-                Database.Run(database, $"SELECT {ColumnReading.Error(file)}");
-        }
+        var sampled = Sources.Select(source => source.Reading)
+            .Where(reading => reading.IsSampled && reading.ForAllColumns?.IsNeededBy(uses) != true).ToList();
+        var rows = sampled.Count == 0 ? 0 : LateRows.MaxRowsRead(query, request, table => SourceOf(table) is not null);
+        LateRows.Check(database, sampled.Where(one => rows > one.FirstRows).SelectMany(one => one.For(uses).Groups), request.Threads);
     }
 
     /// <summary>An error with the names that the user wrote.</summary>

@@ -13,12 +13,14 @@ internal static partial class SliceTable
 
     /// <summary>Creates the table. DuckDB cannot read a range of lines, so the range is copied into a folder, up to a size limit.</summary>
     /// <exception cref="QueryException">The file cannot be divided there.</exception>
-    public static void Create(DuckDBConnection database, FileSlice slice, UsedColumns columns, string folder, long maxBytes)
+    public static void Create(DuckDBConnection database, WorkerRequest request, UsedColumns columns, string folder)
     {
+        var slice = FileSlice.Read(request.Slice);
         var pieces = slice.Pieces ?? [slice];
         var groups = pieces.SelectMany((piece, index) => piece.From is null
             ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(database, group))
-            : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), maxBytes)]);
+            : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), request.SpillBytes)]).ToList();
+        LateRows.Check(database, groups, request.Threads);
         var files = pieces.SelectMany(piece => piece.Groups).SelectMany(group => group.Files);
         TextFiles.Note(pieces[0].Groups[0].Function == "read_parquet" ? [] : files);
         var rows = columns.Select(database, pieces[0].Groups[0].Function, [.. files], Reading(groups));

@@ -10,6 +10,9 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>Whether only the first rows were inspected. A later row may then fail a query, and all rows must be inspected.</summary>
     public bool IsSampled { get; init; }
 
+    /// <summary>How many of the table's first rows were inspected, at least.</summary>
+    public long FirstRows { get; init; }
+
     /// <summary>Whether DuckDB's reader without options gives the same table.</summary>
     public bool IsDefault { get; init; }
 
@@ -28,7 +31,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>The expression for the name of a row's file.</summary>
     public string FileName { get; init; } = TableUses.FileName;
 
-    /// <summary>For CSV, gives groups with the same rows that are faster for a query which uses only some columns.</summary>
+    /// <summary>Gives groups with the same rows that are faster for a query which uses only some columns.</summary>
     public Func<Func<string, bool>, IReadOnlyList<FileGroup>>? GroupsFor { get; init; }
 
     /// <summary>For JSON, another reading for queries that select all columns.</summary>

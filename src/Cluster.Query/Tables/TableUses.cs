@@ -23,6 +23,7 @@ internal sealed partial class TableUses
     private readonly HashSet<string> _lastNames = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<TableUse> _tables = [];
     private readonly List<(string Function, bool IsReplaceable)> _textCalls = [];
+    private readonly List<JsonObject> _computedNames = [];
     private bool _usesPositions;
 
     /// <summary>The tables by name, and the calls of readers that follow the file rules.</summary>
@@ -61,7 +62,7 @@ internal sealed partial class TableUses
 
     /// <summary>Refuses a call of a reader that cannot be replaced by one that follows the file rules.</summary>
     /// <exception cref="QueryException">The query has such a call.</exception>
-    public void RefuseCallsWithoutRules(DuckDBConnection database, bool isNested = false)
+    public void RefuseCallsWithoutRules(DuckDBConnection database, List<DuckDBParameter> parameters, bool isNested = false)
     {
         if (_textCalls.Find(call => isNested || !call.IsReplaceable).Function is { } function)
         {
@@ -69,8 +70,19 @@ internal sealed partial class TableUses
                 + $"name. Call it by itself first: WITH t AS (FROM {function}(...)).");
         }
 
+        foreach (var call in _computedNames)
+        {
+            var value = ReadOptions.Evaluate(database, call, [call["function"]!["children"]![0]!], parameters)[0];
+            var names = value is JsonArray items ? items.Select(item => $"{item}") : [$"{value}"];
+            if (names.FirstOrDefault(name => FolderTables.FunctionFor(name) is not (null or "read_parquet")) is { } file)
+                throw new QueryException($"{NameOf(call)} cannot check {file}, whose name is computed. Use read_csv or read_json.");
+        }
+
         foreach (var call in Sources.Where(source => SqlText.IsSameName(Text(source["function"], "function_name"), AllowedFunctions.Query)))
-            Of(database, Text(call["function"]!["children"]![0]!["value"], "value")!).RefuseCallsWithoutRules(database, isNested: true);
+        {
+            var inner = Of(database, Text(call["function"]!["children"]![0]!["value"], "value")!);
+            inner.RefuseCallsWithoutRules(database, parameters, isNested: true);
+        }
     }
 
     /// <summary>Whether any expression in the query uses this column or table name.</summary>
@@ -274,6 +286,8 @@ internal sealed partial class TableUses
                 let name = Text(item["value"], "value")
                 where name is not null
                 select new TableUse(PlaceOf(item.AsObject())!.Value, name) { IsQualified = true, IsArgument = true });
+            if (items.Exists(item => Text(item, "class") is not ("CONSTANT" or "COLUMN_REF")))
+                _computedNames.Add(node);
         }
 
         if (FolderTables.PlainReader(function) is not { } reader)

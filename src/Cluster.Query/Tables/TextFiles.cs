@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
@@ -17,8 +18,7 @@ internal static partial class TextFiles
     private const int MaxKnown = 100_000;
     private const int SampleBytes = 4096;
 
-    /// <summary>The files that are whole, and whether each is compressed and ends with a labeled row.</summary>
-    private static readonly Dictionary<(string Path, FileVersion? Version), bool> KnownWhole = [];
+    private static readonly ConcurrentDictionary<(string Path, FileVersion? Version), bool> KnownWhole = [];
     private static readonly HashSet<string> Noted = new(StringComparer.Ordinal);
     private static readonly Dictionary<(string File, string? Encoding), string> Copies = [];
     private static long _copiedBytes;
@@ -108,13 +108,14 @@ internal static partial class TextFiles
         }
     }
 
-    /// <summary>Checks the noted files that DuckDB decompresses. Returns those that end with a labeled row.</summary>
+    /// <summary>Checks the noted files that DuckDB decompresses.</summary>
     /// <exception cref="QueryException">One is damaged, or was cut off.</exception>
-    public static List<string> CheckCompressed(DuckDBConnection database, int threads)
+    public static void CheckCompressed(DuckDBConnection database, int threads)
     {
         var compressed = InPlace.Where(file => TextFormat.CompressionOf(file) != TextContainer.None).ToList();
         StoreFiles.Fetch(compressed);
-        return compressed.Count == 0 ? [] : CheckWhole(TableReadings.NotEmpty(database, compressed), threads);
+        if (compressed.Count > 0)
+            CheckWhole(TableReadings.NotEmpty(database, compressed), threads);
     }
 
     /// <summary>Returns the error of all readers for a file that DuckDB failed on because it is not valid text; otherwise null.</summary>
@@ -122,6 +123,42 @@ internal static partial class TextFiles
         .Where(file => TextFault().IsMatch(failure.Message) && FileGrants.MayRead(request, file))
         .Select(file => FaultOf(file, () => ReadToEnd(Open(file)))?.Message)
         .FirstOrDefault(fault => fault is not null);
+
+    /// <summary>Lets an action read a compressed file's text, and checks that the file is whole.</summary>
+    public static void ReadWhole(string file, Action<Stream> read)
+    {
+        var version = FileVersion.Of(file);
+        if (FormatOf(file) is { IsCompressed: true } format)
+        {
+            using var text = format.Decompress(Share(file), file);
+            read(text);
+            text.CopyTo(Stream.Null);
+        }
+
+        if (KnownWhole.Count > MaxKnown)
+            KnownWhole.Clear();
+
+        if (version is { IsSettled: true })
+            KnownWhole[(file, version)] = true;
+    }
+
+    /// <summary>Runs an action that reads a file, and returns its error for the user; null if it has none.</summary>
+    public static QueryException? FaultOf(string file, Action read)
+    {
+        try
+        {
+            read();
+            return null;
+        }
+        catch (TableException e)
+        {
+            return Refusal(e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new QueryException($"{file} cannot be read: {e.Message}");
+        }
+    }
 
     /// <summary>Adds how SQL spells the option.</summary>
     public static QueryException Refusal(TableException fault) => new(fault is { IsNotText: true, InnerException: null }
@@ -159,54 +196,22 @@ internal static partial class TextFiles
         }
     }
 
-    private static List<string> CheckWhole(List<string> files, int threads)
+    private static void CheckWhole(List<string> files, int threads)
     {
-        var versions = files.ConvertAll(file => (Path: file, Version: FileVersion.Of(file)));
-        var (faults, haveLabels) = (new QueryException?[files.Count], new bool[files.Count]);
+        var faults = new QueryException?[files.Count];
         Parallel.For(0, files.Count, new() { MaxDegreeOfParallelism = threads }, i =>
         {
-            if (!KnownWhole.TryGetValue(versions[i], out haveLabels[i]))
-                faults[i] = FaultOf(files[i], () => haveLabels[i] = HasLabel(files[i]));
+            if (!KnownWhole.ContainsKey((files[i], FileVersion.Of(files[i]))))
+                faults[i] = FaultOf(files[i], () => ReadWhole(files[i], _ => { }));
         });
         if (Array.Find(faults, fault => fault is not null) is { } first)
             throw first;
-
-        if (KnownWhole.Count > MaxKnown)
-            KnownWhole.Clear();
-
-        foreach (var (i, file) in versions.Index().Where(file => file.Item.Version is { IsSettled: true }))
-            KnownWhole[file] = haveLabels[i];
-
-        return [.. files.Where((_, i) => haveLabels[i])];
-
-        static bool HasLabel(string file)
-        {
-            using var text = FormatOf(file) is { IsCompressed: true } format ? format.Decompress(Share(file), file) : null;
-            return text is not null && FileTail.HasLabel(text);
-        }
     }
 
     private static void ReadToEnd(Stream content)
     {
         using (content)
             content.CopyTo(Stream.Null);
-    }
-
-    private static QueryException? FaultOf(string file, Action read)
-    {
-        try
-        {
-            read();
-            return null;
-        }
-        catch (TableException e)
-        {
-            return Refusal(e);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return new QueryException($"{file} cannot be read: {e.Message}");
-        }
     }
 
     private static TextFormat FormatOf(string path, string? encoding = null, string? sheet = null)

@@ -21,7 +21,16 @@ internal sealed record FileGroup(IReadOnlyList<string> Files, string Function, s
 
     /// <summary>The condition that selects the rows, or fails for one that needs another reading; null for all rows.</summary>
     public string? Where { get; init; }
+
+    /// <summary>What the files must be searched for before they are read; null if nothing.</summary>
+    public LateSigns? Search { get; init; }
 }
+
+/// <summary>What changes the meaning of rows beyond the sample, although each value that a query reads fits its column.</summary>
+/// <param name="Separator">In CSV, the field separator. The signs there are a row of totals, and a quote that swallows rows.</param>
+/// <param name="Fields">The number of fields in a row; 0 if quotes are not in doubt.</param>
+/// <param name="Keys">In JSON, the keys that must not occur in another case.</param>
+internal sealed record LateSigns(char Separator, int Fields, IReadOnlyList<string> Keys);
 
 /// <summary>The dialect of a CSV file.</summary>
 /// <param name="Delimiter">Separates fields.</param>

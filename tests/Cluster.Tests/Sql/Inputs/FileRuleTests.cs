@@ -53,6 +53,15 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v\n1,1…\nTotal,21000\n", "sum(v), max(id)", "21000,1")]
     [InlineData("firm,v\nTotal,5\nBP,20\nTotal,25\n", "sum(v)", "25")]
     [InlineData("firm,v\nBP,1…\nTotal,7\n", "sum(v)", "21007")]
+    [InlineData("item,v\na,1…\nSubtotal,21000\nb,5\n", "sum(v)", "21005")]
+    [InlineData("region,item,v\nx,a,1…\n\"x, y\",\"x Total\",21000\ny,b,5\n", "sum(v)", "21005")]
+    [InlineData("item,total\na,1…\nTotal,7\nb,5\n", "sum(total)", "21012")]
+    [InlineData("v\n0.30000000000000004…\n12345678901234567.89\n", "max(v)::VARCHAR", "12345678901234567.89000000000000000")]
+    [InlineData("{\"id\":1}\n{\"id\":1,\"Amount\":1}…\n{\"id\":2,\"amount\" :7}\n", "sum(amount)", "21007")]
+    [InlineData("{\"d\":\"15/01/2024\"}\n{\"d\":\"02/03/2024\"}\n", "max(d)::VARCHAR", "2024-03-02")]
+    [InlineData("{\"d\":\"1/15/2024\"}…\n{\"d\":\"1/2/2025 3:04 PM\"}\n", "max(d)::VARCHAR", "2025-01-02 15:04:00")]
+    [InlineData("{\"o\":{\"d\":\"03.01.2024\"}}\n{\"o\":{\"d\":\"02.03.2024\"}}\n", "max(o.d)::VARCHAR", "2024-03-02")]
+    [InlineData("{\"d\":\"15-01-2024\"}…\n{\"d\":\"15-01-2024 10:00:00\"}\n", "count(DISTINCT d)", "2")]
     [InlineData("id,v\n1,1…\n,\n2,1\n", "count(*)", "21001")]
     [InlineData("id,v\na,b…\nid,v\nc,d\n", "count(*)", "21001")]
     [InlineData("city,n\nOslo,1\nOslo ,2\n", "count(DISTINCT city)", "1")]
@@ -134,6 +143,11 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("id\tv\n1\t\"a\n2\tb\"\n", "FROM '@'", "of @", "quote = ''")]
     [InlineData("id\tv\n1\ta…\n2\t\"a\n3\tb\"\n", "SELECT count(*) FROM '@'", "21002 of @", "quote = ''")]
     [InlineData("id,v\n1,a…\n2,\"a\n3,b\"\n", "SELECT sum(id) FROM '@'", "21002 of @", "quote = ''")]
+    [InlineData("id,v\n1,\"a,b\"…\n2,\"a\n3,b\"\n", "SELECT sum(id) FROM '@'", "21002 of @", "quote = ''")]
+    [InlineData("id,v\n0,\"two\nlines\"\n1,a…\n2,\"a\n3,b\"\n", "SELECT sum(id) FROM '@'", "21004 of @", "quote = ''")]
+    [InlineData("{\"d\":\"01/02/2024\"}\n", "SELECT max(d) FROM '@'", "record 1 of @", "dateformat = '%d/%m/%Y'")]
+    [InlineData("{\"d\":\"15/02/2024\"}…\n{\"d\":\"soon\"}\n", "SELECT max(d) FROM '@'", "'soon' in line 21001 of @", "TRY_CAST")]
+    [InlineData(Stray, "SELECT max(qty) FROM query_table('' || '@')", "query_table cannot check", "read_csv")]
     [InlineData("id,v\n1,2\n", "FROM read_csv('@', types = {w: 'INT'})", "@ has only id, v", "'w'")]
     [InlineData("id,v\n1,2\n", "FROM read_csv('@', heder = true)", "heder", "header")]
     [InlineData(Stray, "SELECT max(qty) FROM query_table('@')", "line 5 of @", "TRY_CAST")]
@@ -154,9 +168,9 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     }
 
     [LongFact]
-    public async Task Totals_AtTheEndOfACompressedFile_AreLeftOut()
+    public async Task Totals_LateInACompressedFile_AreLeftOut()
     {
-        File.WriteAllBytes(_folder.File("t.csv.gz"), Packed.Gzip(Encoding.UTF8.GetBytes(Expand("item,v\na,1…\nTotal,21000\n"))));
+        File.WriteAllBytes(_folder.File("t.csv.gz"), Packed.Gzip(Encoding.UTF8.GetBytes(Expand("item,v\na,1…\nTotal,21000\nb,0\n"))));
 
         Assert.Equal("21000", await cluster.RowsAsync($"SELECT sum(v) FROM '{_folder.File("t.csv.gz")}'"));
     }

@@ -62,18 +62,31 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.InRange((double)new FileInfo(DataFiles[0]).Length / new FileInfo(DataFiles[1]).Length, 0.8, 1.25);
     }
 
-    /// <summary>The long value spans the middle of the file.</summary>
+    /// <summary>The long value spans the middle of the file. Its lines are no complete rows, or the file would be refused.</summary>
     [LongTheory]
     [InlineData(1, true)]
     [InlineData(150_000, false)]
     public async Task Quotes_BeyondTheSample_AreDividedOnlyBetweenRows(int lines, bool isShared)
     {
         var rows = Enumerable.Range(0, Rows).Select(n => $"{n},unquoted").Prepend("id,p");
-        await File.WriteAllLinesAsync(_input, [.. rows, "1,\"a", .. Enumerable.Repeat("2,b", lines), "3,c\"", "4,d"], Token);
+        await File.WriteAllLinesAsync(_input, [.. rows, "1,\"a", .. Enumerable.Repeat("2,b,", lines), "3,c\"", "4,d"], Token);
 
         var result = await RunAsync("CREATE TABLE # AS FROM @");
 
         Assert.Equal((Rows + 2, isShared), (result.Rows, IsShared(result)));
+    }
+
+    /// <summary>The subtotal begins at the last byte of the first MiB, or in the second half of the file.</summary>
+    [LongTheory]
+    [InlineData(262_142)]
+    [InlineData(500_000)]
+    public async Task Subtotal_InAnyPart_IsLeftOut(int above)
+    {
+        var rows = Enumerable.Repeat("a,1\n", 600_000).ToList();
+        rows.Insert(above, $"Total,{above}\n");
+        await File.WriteAllTextAsync(_input, string.Concat(rows.Prepend("item,v\n")), Token);
+
+        Assert.Equal(600_000, (await RunAsync("CREATE TABLE # AS FROM @")).Rows);
     }
 
     [LongFact]
