@@ -19,6 +19,7 @@ internal sealed class MirrorCommand : CliCommand
     public override IReadOnlyList<string> Examples =>
     [
         "cluster mirror shop --all --deletion-vectors",
+        "cluster mirror crm --all --prefix crm_ --exclude sessions --exclude users.birthday",
         "cluster mirror shop billing.invoices --name billing",
         "cluster mirror shop orders --again",
     ];
@@ -37,6 +38,9 @@ internal sealed class MirrorCommand : CliCommand
         var removes = _options.Removes(context.Arguments);
         if (!removes)
             context.WriteNote($"{result.Message} It continues if you stop this command.");
+
+        if (_options.TakesSchemas(context.Arguments))
+            context.WriteNote("To keep a table or a column out of the cluster, add --exclude TABLE or --exclude TABLE.COLUMN.");
 
         var status = removes
             ? await streams.Get(name).GetStatusAsync(cancellationToken)
@@ -74,8 +78,10 @@ internal sealed class MirrorCommand : CliCommand
         var problems = status.Copies.Where(IsMissed).Select(copy => $"{copy.Table}: {copy.Message}").ToList();
         return problems is [] ? status : throw Incomplete($"{string.Join(' ', problems)} The other copies follow each change.");
 
-        bool IsMissed(TableCopy copy) => copy.State == TableCopyState.Stopped
-            || (copy.State == TableCopyState.LeftOut && named.Contains(copy.Table, StringComparer.OrdinalIgnoreCase));
+        bool IsMissed(TableCopy copy) => copy.State == TableCopyState.Stopped || (copy.State == TableCopyState.LeftOut && IsNamed(copy));
+
+        bool IsNamed(TableCopy copy) =>
+            named.Intersect([copy.Table, MirrorOptions.WithoutSchema(copy.Source)], StringComparer.OrdinalIgnoreCase).Any();
     }
 
     private static CommandFailedException Incomplete(string reason) => new(ExitCode.Failed, $"The copies are incomplete. {reason}");

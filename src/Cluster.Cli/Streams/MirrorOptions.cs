@@ -20,6 +20,24 @@ internal sealed class MirrorOptions
         HelpName = "TABLE.COLUMN=TYPE",
     };
 
+    private readonly Option<string?> _prefix = new("--prefix")
+    {
+        Description = "Begin the name of each copy with this text, to keep databases apart.",
+        HelpName = "TEXT",
+    };
+
+    private readonly Option<string[]> _excluded = new("--exclude")
+    {
+        Description = "Never copy this table or column. A * stands for any text.",
+        HelpName = "TABLE[.COLUMN]",
+    };
+
+    private readonly Option<string[]> _included = new("--include")
+    {
+        Description = "Copy this column although its name suggests a secret. --all and --schema leave such columns out.",
+        HelpName = "TABLE.COLUMN",
+    };
+
     private readonly Option<bool> _vectors = new("--deletion-vectors")
     {
         Description = "Mark changed rows instead of rewriting their files. Older Delta Lake readers refuse such copies.",
@@ -32,21 +50,26 @@ internal sealed class MirrorOptions
     {
         command.Add(_database);
         command.Add(_tables);
-        Array.ForEach<Option>([_all, _schemas, _vectors, _interval, _types, _again, _remove, _name], command.Add);
+        Array.ForEach<Option>(
+            [_all, _schemas, _excluded, _included, _prefix, _vectors, _interval, _types, _again, _remove, _name], command.Add);
         command.Validators.Add(result =>
         {
             var hasTables = result.GetValue(_tables) is [_, ..];
             var (isRemoval, isRefresh) = (result.GetValue(_remove), result.GetValue(_again));
             var addsMore = Array.Exists<Option>([_all, _schemas, _types], option => result.GetResult(option) is { Implicit: false });
-            var hasOnlyNames = hasTables && !isRefresh && !addsMore;
+            string[] selected = [.. result.GetValue(_excluded) ?? [], .. result.GetValue(_included) ?? []];
+            var takesSchemas = result.GetValue(_all) || result.GetValue(_schemas) is [_, ..];
+            var hasOnlyNames = hasTables && !isRefresh && !addsMore && selected is [];
             if (result.GetValue(_types)?.FirstOrDefault(type => Split(type) is null) is { } wrong)
                 result.AddError($"--type '{wrong}' is not valid. Write it as orders.rate=DOUBLE.");
             else if (isRemoval && !hasOnlyNames)
                 result.AddError("--remove takes only the names of copies.");
-            else if (isRefresh && addsMore)
+            else if (isRefresh && (addsMore || selected is not []))
                 result.AddError("--again takes only the names of copies.");
             else if (!(isRefresh || hasTables || addsMore))
                 result.AddError("Name the tables to copy, or use --all.");
+            else if (!takesSchemas && Array.Find(selected, name => !NamesColumn(name)) is { } bare)
+                result.AddError($"'{bare}' is not valid without --all or --schema. Write a column as TABLE.COLUMN.");
         });
     }
 
@@ -55,8 +78,12 @@ internal sealed class MirrorOptions
 
     public bool Removes(ParseResult arguments) => arguments.GetValue(_remove);
 
-    /// <summary>The names of the copies that the command line names.</summary>
-    public IEnumerable<string> CopiesOf(ParseResult arguments) => TablesOf(arguments).Select(table => table.Split('.')[^1].Trim('"'));
+    public bool TakesSchemas(ParseResult arguments) => arguments.GetValue(_all) || arguments.GetValue(_schemas) is [_, ..];
+
+    public static string WithoutSchema(string table) => table.Split('.')[^1].Trim('"');
+
+    /// <summary>The names of the copies that the command line names, perhaps without their prefix.</summary>
+    public IEnumerable<string> CopiesOf(ParseResult arguments) => TablesOf(arguments).Select(WithoutSchema);
 
     /// <param name="arguments">The command line.</param>
     /// <param name="existing">The statement that created the stream, or null if there is no such stream.</param>
@@ -81,10 +108,20 @@ internal sealed class MirrorOptions
 
         var schemas = arguments.GetValue(_schemas) is [_, ..] named ? Array.ConvertAll(named, schema => $"{schema}.*") : null;
         var sources = TablesOf(arguments).Concat(schemas ?? (arguments.GetValue(_all) ? ["*"] : []))
-            .Select(table => $"follow_postgres({SqlText.Quoted(database)}, {SqlText.Quoted(table)}{TypesOf(arguments, table)})");
+            .Select(table => $"follow_postgres({SqlText.Quoted(database)}, {SqlText.Quoted(table)}{TypesOf(arguments, table)}"
+                + $"{ListOf("exclude", arguments.GetValue(_excluded), table)}{ListOf("include", arguments.GetValue(_included), table)})");
 
         var clause = with is [] ? "" : $"WITH ({string.Join(", ", with)}) ";
         return (existing is null ? $"CREATE STREAM {stream} {clause}MIRROR " : $"ALTER STREAM {stream} ADD ") + string.Join(", ", sources);
+    }
+
+    private static bool NamesColumn(string name) => name.Contains('.', StringComparison.Ordinal);
+
+    /// <summary>Only a schema gets the names of tables, which a single table would take for those of its columns.</summary>
+    private static string ListOf(string option, string[]? names, string source)
+    {
+        var own = Array.FindAll(names ?? [], name => source.EndsWith('*') || NamesColumn(name));
+        return own is [] ? "" : $", {option} = [{string.Join(", ", own.Select(SqlText.Quoted))}]";
     }
 
     private static (string Table, string Column, string Type)? Split(string text) =>
@@ -113,6 +150,9 @@ internal sealed class MirrorOptions
 
         if (arguments.GetValue(_interval) is { } seconds)
             options.Add($"interval = {seconds} SECONDS");
+
+        if (arguments.GetValue(_prefix) is { } prefix)
+            options.Add($"prefix = {SqlText.Quoted(prefix)}");
 
         return options;
     }

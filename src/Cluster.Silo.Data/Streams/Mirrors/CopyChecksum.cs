@@ -15,6 +15,9 @@ namespace Cluster.Silo.Streams.Mirrors;
 /// <param name="Problem">What to report if the copy has another.</param>
 internal sealed record CopyChecksum(int[] Columns, string Value, string Problem)
 {
+    /// <summary>Set if the feed waits for the result.</summary>
+    public Guid? Id { get; init; }
+
     public static async Task<string> ComputeAsync(
         NpgsqlConnection snapshot, string table, IEnumerable<SourceColumn> columns, CancellationToken cancellationToken)
     {

@@ -2,6 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using Cluster.Formats;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Mirrors.Refills;
+using Cluster.Silo.Streams.Mirrors.Selection;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
@@ -17,7 +19,7 @@ internal sealed class CopyWriter(
     private const long StepsPerEpoch = 1 << 20;
 
     private readonly string _application = KeyedTables.ApplicationOf(output);
-    private readonly TableUpkeep _upkeep = keyed.NewUpkeep();
+    private TableUpkeep _upkeep = keyed.NewUpkeep();
 
     public string? Problem { get; private set; }
 
@@ -35,6 +37,12 @@ internal sealed class CopyWriter(
     public async Task PublishAsync(long epoch, List<RowChange<DatabaseRow>> changes, bool isPartial, CancellationToken stop)
     {
         var steps = CopyStep.Split(changes);
+        if (steps is [{ Clears: true, Heading.Phase: CopyPhase.Removed }])
+        {
+            await DropAsync(epoch, stop);
+            return;
+        }
+
         if (steps is [{ Clears: true, Heading: { } first }, ..] && await catalog.FindAsync(name, stop) is null)
         {
             await keyed.CreateAsync(name, CopyHeading.SchemaOf(first.Columns, []), deletionVectors: false, stop);
@@ -48,12 +56,8 @@ internal sealed class CopyWriter(
         if (steps is [{ Clears: true }, ..] && sink.DeletionVectors)
             await keyed.CreateAsync(name, table.Schema, deletionVectors: true, stop);
 
-        if (await CommitAsync(epoch, steps is [] ? [new(null, [])] : steps, isPartial, stop) is { } problem)
-        {
-            var stopped = new CopyHeading([], 0) { Phase = CopyPhase.Stopped, Problem = $"{problem} {Remedy}" };
-            stopped = stopped with { Warning = MirroredTable.StoppedWarning(name, stopped.Problem) };
-            await keyed.PublishAsync(name, new(_application, epoch), run => ApplyAsync(new(stopped, []), run, stages: false, stop), stop);
-        }
+        if (await CommitAsync(epoch, steps is [] ? [new(null, [])] : steps, isPartial, stop) is { } halted)
+            await keyed.PublishAsync(name, new(_application, epoch), run => HaltAsync(halted, run, stop), stop);
 
         var write = await keyed.FindAsync(name, stop);
         table = await tables.ReadAsync(write.Location, null, stop);
@@ -67,11 +71,33 @@ internal sealed class CopyWriter(
     private async Task<TableSnapshot?> ReadAsync(CancellationToken stop) =>
         await catalog.FindAsync(name, stop) is { Location: { } location } ? await tables.ReadAsync(location, null, stop) : null;
 
+    private bool IsClaimed([NotNullWhen(true)] TableSnapshot? table) =>
+        table is not null && CopyOwners.StreamsOf(table).Any(lives => lives.Contains(output.Life));
+
+    /// <summary>Drops the table only if it is this stream's copy. Without a table, a repeated epoch finishes deleting the files.</summary>
+    private async Task DropAsync(long epoch, CancellationToken stop)
+    {
+        var entry = await catalog.FindAsync(name, stop);
+        var table = entry?.Location is { } location ? await tables.ReadAsync(location, null, stop) : null;
+        var isCopy = IsClaimed(table) && table.State.Setting(CopyHeading.Setting) is not "" && CopyOrigin.Fits(table, sink, name);
+        Problem = null;
+        if (entry is not null && (!isCopy || table!.ProgressOf(_application) >= epoch))
+            return;
+
+        await _upkeep.DisposeAsync();
+        _upkeep = keyed.NewUpkeep();
+        await catalog.DropAsync(name, isView: false, $"{_application}-{epoch}-{name}", stop, now =>
+        {
+            if (now.Location != entry?.Location)
+                throw new TableException($"Another table has just taken the name {name}, and is not dropped.");
+        });
+    }
+
     /// <summary>Checks that the table is this stream's copy, and that there is something to commit.</summary>
     private bool CanTake([NotNullWhen(true)] TableSnapshot? table, List<CopyStep> steps)
     {
         var streams = table?.State.Transactions.Keys.Where(id => id.StartsWith("cluster-stream-", StringComparison.Ordinal)).ToList() ?? [];
-        var isClaimed = streams.Exists(id => id.Contains($"-{output.Life:N}", StringComparison.Ordinal));
+        var isClaimed = IsClaimed(table);
         var stored = isClaimed ? CopyHeading.Parse(table!.State.Setting(CopyHeading.Setting)) : null;
         var mayBeUsed = isClaimed || streams is [] || sink.Tables.Contains(name, StringComparer.OrdinalIgnoreCase);
         var isFree = mayBeUsed && table is { Files.Count: 0 };
@@ -94,13 +120,15 @@ internal sealed class CopyWriter(
         }
     }
 
-    /// <summary>Returns why the copy cannot follow its source, or null.</summary>
-    private async Task<string?> CommitAsync(long epoch, List<CopyStep> steps, bool isPartial, CancellationToken stop)
+    /// <summary>Returns the heading of a copy that cannot follow its source, or null.</summary>
+    private async Task<CopyHeading?> CommitAsync(long epoch, List<CopyStep> steps, bool isPartial, CancellationToken stop)
     {
+        var isAwaited = false;
         try
         {
             foreach (var (number, step) in steps.Index())
             {
+                isAwaited = step.Heading?.Checksum?.Id is not null;
                 var isLast = number == steps.Count - 1;
                 TransactionAction version =
                     isLast ? new(_application, epoch) : new($"{_application}-step", (epoch * StepsPerEpoch) + number);
@@ -111,17 +139,39 @@ internal sealed class CopyWriter(
         }
         catch (CopyStoppedException e)
         {
-            return e.Message;
+            return isAwaited
+                ? new([], 0) { Phase = CopyPhase.Waiting, Warning = MirroredTable.OutdatedWarning(name, e.Message) }
+                : Stopped(e.Message);
         }
         catch (TableException)
         {
             if (await ReadAsync(stop) is { } table && await StagedFiles.HasLostAsync(table, stop))
-                return $"Files of an unfinished version of {name} are gone, as after a vacuum or a restore.";
+                return Stopped($"Files of an unfinished version of {name} are gone, as after a vacuum or a restore.");
 
             throw;
         }
     }
 
-    private Task ApplyAsync(CopyStep step, ChangeRun run, bool stages, CancellationToken stop) =>
-        new CopyChange(keyed, queries, step, run).ApplyAsync(stages, stop);
+    private CopyHeading Stopped(string reason)
+    {
+        var problem = $"{reason} {Remedy}";
+        return new([], 0) { Phase = CopyPhase.Stopped, Problem = problem, Warning = MirroredTable.StoppedWarning(name, problem) };
+    }
+
+    private async Task HaltAsync(CopyHeading heading, ChangeRun run, CancellationToken stop)
+    {
+        await ApplyAsync(new(heading, []), run, stages: false, stop);
+        if (heading.Phase == CopyPhase.Waiting)
+            run.Edit.Configure(CopyVerdicts.Setting, CopyVerdicts.Differs);
+    }
+
+    private async Task ApplyAsync(CopyStep step, ChangeRun run, bool stages, CancellationToken stop)
+    {
+        await new CopyChange(keyed, queries, step, run).ApplyAsync(stages, stop);
+        if (step.Clears)
+            run.Edit.Configure(CopyOrigin.Setting, CopyOrigin.Of(sink, name));
+
+        if (step.Clears || step.Heading?.Checksum is not null)
+            run.Edit.Configure(CopyVerdicts.Setting, $"{step.Heading?.Checksum?.Id}");
+    }
 }

@@ -31,7 +31,7 @@ internal sealed class LoggedColumns
     public static LoggedColumns? Find(MirroredTable copy, LoggedRelation logged, ulong lsn)
     {
         var now = copy.Shape!;
-        List<SourceShape> known = [.. copy.Past.Where(past => past.Until >= lsn).Select(past => past.Shape), now];
+        List<SourceShape> known = [.. copy.Past.Where(past => past.Until >= lsn).Select(past => past.Shape), copy.WholeShape];
         var generated = known.SelectMany(shape => shape.Generated).ToList();
         var columns = known.SelectMany(shape => shape.Columns).ToList();
 
@@ -47,7 +47,10 @@ internal sealed class LoggedColumns
         var all = columns.Select(column => column.Number).Union(Enumerable.Range(1, now.LastColumn).Skip(known[0].LastColumn))
             .Except(generated.Select(one => one.Value)).Order().ToList();
         var kept = all.FindAll(number => now.Find(number) is not null);
-        int[][] guesses = [ByName(columns), ByName(Enumerable.Reverse(columns)), [.. all.Take(read.Count)], [.. kept.Take(read.Count)]];
+
+        // A wrong guess by place could put a value that is left out into another column.
+        int[][] byPlace = copy.LeftOut is null ? [[.. all.Take(read.Count)], [.. kept.Take(read.Count)]] : [];
+        int[][] guesses = [ByName(columns), ByName(Enumerable.Reverse(columns)), .. byPlace];
         var fitting = guesses.Where(numbers => numbers.Length == read.Count && Fits(numbers));
         return Only([.. fitting.GroupBy(Score).MaxBy(best => best.Key) ?? Enumerable.Empty<int[]>()], isGuess: true);
 

@@ -9,7 +9,8 @@ namespace Cluster.Silo.Streams.Mirrors;
 /// Decides what a new definition of its source means for a copy. The log has no DDL, so this compares two definitions. Columns are known
 /// by their numbers, which no statement changes.
 /// </summary>
-internal sealed class Migration(NpgsqlConnection connection, ReplicatedTable table, SourceShape before, SourceShape now)
+internal sealed class Migration(
+    NpgsqlConnection connection, ReplicatedTable table, SourceShape before, SourceShape now, SourceColumn[]? leftOut)
 {
     /// <summary>A column that is added with a constant default has that value in the catalog, and not in the earlier rows.</summary>
     private const string FindMissing =
@@ -37,45 +38,54 @@ internal sealed class Migration(NpgsqlConnection connection, ReplicatedTable tab
     public static bool Holds(string wider, string type) => (wider, type) switch
     {
         _ when wider == type => true,
-        ("DOUBLE", "FLOAT") or ("TIMESTAMP", "DATE") => true,
+        ("DOUBLE", "FLOAT" or "INTEGER" or "SMALLINT") or ("FLOAT", "SMALLINT") or ("TIMESTAMP", "DATE") => true,
         ("VARCHAR", _) => type == "UUID" || IntegerDigits.ContainsKey(type),
         _ when IntegerDigits.TryGetValue(wider, out var digits) => IntegerDigits.GetValueOrDefault(type, int.MaxValue) <= digits,
         _ => (TextRows.DigitsOf(wider), DigitsOf(type)) is ({ } next, { } old)
             && next.Scale >= old.Scale && next.Precision - next.Scale >= old.Precision - old.Scale,
     };
 
-    /// <summary>Returns the copy's next state. <paramref name="remedy"/> ends the message of a copy that stops.</summary>
-    public async Task<MirroredTable> ApplyAsync(MirroredTable copy, string remedy, CancellationToken cancellationToken)
+    /// <summary>Returns the copy's next state.</summary>
+    public async Task<MirroredTable> ApplyAsync(MirroredTable copy, CancellationToken cancellationToken)
     {
         var (shape, problem) = (now with { Columns = [.. now.Columns] }, FindProblem());
+        var next = copy with { Shape = shape, LeftOut = leftOut };
+        if (copy.LeftOut?.FirstOrDefault(column => now.Find(column.Number) is not null) is { } included)
+            problem ??= $"The column {included.Name} of {Source} is no longer left out.";
+
+        var onlyGrew = CountOf(next.WholeShape) - CountOf(copy.WholeShape) == now.LastColumn - before.LastColumn;
         for (var i = 0; i < shape.Columns.Length && problem is null; i++)
         {
             var column = shape.Columns[i];
-            var value = before.Find(column.Number) is { } old ? Carry(old, column) : await FindDefaultAsync(column, cancellationToken);
+            var value = before.Find(column.Number) is { } old
+                ? Carry(old, column)
+                : await FindDefaultAsync(column, onlyGrew, cancellationToken);
             shape.Columns[i] = column with { Default = value is null ? null : column.NewConversion()(value) };
             if (value is not null && shape.Columns[i].Default is null)
                 problem = $"{Source} has a new default. {TextRows.Misfit(column.Name, column.Type, value)}";
         }
 
         // An incomplete snapshot continues after a key, which must sort as before.
-        var canContinue = copy.Phase == CopyPhase.Following || (problem is null && Casts(before).SequenceEqual(Casts(now)));
-        if (!canContinue || (problem is null && Removals.Contains(null)))
-            return copy.Waiting() with { Shape = now };
+        if (copy.Phase == CopyPhase.Filling && !Casts(before).SequenceEqual(Casts(now)))
+            problem ??= $"The key of {Source} has another type.";
 
+        problem ??= Removals.Contains(null) ? $"A partition of {Source} was detached or dropped." : null;
         if (problem is not null)
-            return copy.Stopped($"{problem} {remedy}") with { Shape = now };
+            return next.Outdated(problem) with { Shape = now };
 
         if (await table.HasGainedRowsAsync(connection, before.Relations.Select(relation => relation.Link), cancellationToken))
             _doubts.Add(([], $"A partition of {Source} was attached or rewritten, and has rows."));
 
-        var next = copy with { Shape = shape };
-        if (!Names(before).SequenceEqual(Names(now)))
+        if (!Names(copy.WholeShape).SequenceEqual(Names(next.WholeShape)))
         {
             var end = await connection.FindAsync("SELECT pg_current_wal_insert_lsn()", [], cancellationToken);
-            next = next with { Past = [.. copy.Past, new(before with { Relations = [] }, (ulong)(NpgsqlLogSequenceNumber)end!)] };
+            var past = new PastShape(copy.WholeShape with { Relations = [] }, (ulong)(NpgsqlLogSequenceNumber)end!);
+            next = next with { Past = [.. copy.Past, past] };
         }
 
         return _doubts.Aggregate(next, (state, doubt) => state.Doubting(doubt.Columns, doubt.Reason));
+
+        static int CountOf(SourceShape shape) => shape.Columns.Length + shape.Generated.Count;
 
         static IEnumerable<string?> Casts(SourceShape shape) => shape.Columns.Take(shape.Keys).Select(key => key.Cast);
 
@@ -116,13 +126,11 @@ internal sealed class Migration(NpgsqlConnection connection, ReplicatedTable tab
     }
 
     /// <summary>Returns the value that the earlier rows probably have in a new column, and notes if that is uncertain.</summary>
-    private async Task<string?> FindDefaultAsync(SourceColumn column, CancellationToken cancellationToken)
+    private async Task<string?> FindDefaultAsync(SourceColumn column, bool onlyGrew, CancellationToken cancellationToken)
     {
         var values = await connection.QueryAsync(FindMissing, [table.LeafIds, column.Name], cancellationToken);
 
-        // Otherwise a column that was dropped meanwhile may have had the same name.
-        var onlyGrew = now.Columns.Length + now.Generated.Count - before.Columns.Length - before.Generated.Count
-            == now.LastColumn - before.LastColumn;
+        // Unless the table only grew, a column that was dropped meanwhile may have had the same name.
         var isCertain = values.Count <= 1 && onlyGrew && column.Number > before.LastColumn;
         if (IsRewritten || !isCertain)
             _doubts.Add(([column.Number], $"The column {column.Name} was added to {Source}, with values that the log may lack."));

@@ -2,6 +2,8 @@ using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors.Refills;
+using Cluster.Silo.Streams.Mirrors.Selection;
 using Npgsql;
 
 namespace Cluster.Silo.Streams.Mirrors;
@@ -9,7 +11,7 @@ namespace Cluster.Silo.Streams.Mirrors;
 /// <summary>Keeps the state of each copy in step with the plan and with PostgreSQL's catalog.</summary>
 internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
 {
-    /// <summary>For each source: its ID, its name, a hash of the versions of its rows in the catalog, and its estimated size.</summary>
+    /// <summary>For each source, the members of a <see cref="Stamp"/>. Its hash covers the versions of its rows in the catalog.</summary>
     private const string FindStamps = """
         WITH RECURSIVE roots AS (
           SELECT n, coalesce((SELECT to_regclass(name)::oid FROM jsonb_array_elements_text(names::jsonb) name
@@ -22,7 +24,9 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
             (SELECT sum(xmin::text::bigint) FROM pg_index WHERE indrelid = id)), ' ' ORDER BY id)
             || concat_ws(' ', '', (SELECT sum(xmin::text::bigint) FROM pg_enum), (SELECT sum(a.xmin::text::bigint)
               FROM pg_class t JOIN pg_attribute a ON attrelid = t.oid WHERE t.relkind = 'c')),
-          sum(CASE WHEN relkind = 'r' THEN greatest(reltuples, 0) ELSE 0 END)::bigint
+          sum(CASE WHEN relkind = 'r' THEN greatest(reltuples, 0) ELSE 0 END)::bigint,
+          (SELECT ARRAY[nspname::text, relname::text] FROM pg_class r JOIN pg_namespace s ON s.oid = relnamespace WHERE r.oid = root),
+          bool_or(id = root AND relkind IN ('r', 'p') AND NOT relispartition)
         FROM roots JOIN tree USING (n) JOIN pg_class c ON c.oid = id GROUP BY n, root
         """;
 
@@ -48,7 +52,11 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         object[] sources =
             [copies.Select(copy => JsonSerializer.Serialize(copy.Sources)).ToArray(), copies.Select(copy => (long)copy.Id).ToArray()];
         foreach (var row in await connection.QueryAsync(FindStamps, sources, cancellationToken))
-            stamps[(int)row[0]! - 1] = new((uint)row[1]!, $"{row[2]}", $"{row[2]} {row[3]}", (long)row[4]!);
+        {
+            var (id, names) = ((uint)row[1]!, (string[])row[5]!);
+            var source = new SourceName(id, names[0], names[1]);
+            stamps[(int)row[0]! - 1] = new(id, $"{row[2]}", $"{row[2]} {row[3]}", (long)row[4]!, source, row[6] is true);
+        }
 
         return stamps;
     }
@@ -69,6 +77,7 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
             {
                 var isSame = named is null || copy.Sources.Contains(named.Name);
                 var next = copy.Waiting() with { Request = request, IsFound = named is null, Shape = null };
+                next = next with { Budget = default, Ranges = null };
                 events.Set(number, isSame ? next : next with { Sources = [named!.Name], Id = 0 });
             }
             else if (copy is { Phase: CopyPhase.Filling, Key: null })
@@ -89,11 +98,12 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         {
             _reloadedAt = time.GetTimestamp();
             _seen.Clear();
+            await events.Exclusions.PruneAsync(connection, events.Tables.Select(copy => copy.Id), cancellationToken);
         }
 
-        var stamps = await FindStampsAsync(connection, events.Tables, cancellationToken);
+        var stamps = await FindSourcesAsync(connection, cancellationToken);
         if (await TryFindNewAsync(connection, stamps, cancellationToken))
-            stamps = await FindStampsAsync(connection, events.Tables, cancellationToken);
+            stamps = await FindSourcesAsync(connection, cancellationToken);
 
         foreach (var (number, stamp) in stamps.Index().Where(one => events.Tables[one.Index].Phase != CopyPhase.Removed))
         {
@@ -104,7 +114,35 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
             var copy = events.Tables[number];
             if (copy.Past is [var oldest, .. var rest] && oldest.Until < events.At.Lsn)
                 events.Set(number, copy with { Past = rest });
+            else if (copy is { Phase: CopyPhase.Waiting, Problem: null } && copy.Budget.NextAt > time.GetUtcNow())
+                events.Set(number, copy.Waiting(DescribeDelay(copy)));
         }
+    }
+
+    private string DescribeDelay(MirroredTable copy) => FormattableString.Invariant(
+        $"{copy.Cause} It has used its {SnapshotBudget.Snapshots} snapshots, and takes the next at {copy.Budget.NextAt:u}. ").TrimStart()
+        + $"To copy it now, run ALTER STREAM {Plan.Stream.Name} REFRESH {copy.Name}.";
+
+    private string DescribeLoss(MirroredTable copy) =>
+        $"{copy.Sources[^1]} no longer exists. To take it out of the stream, run ALTER STREAM {Plan.Stream.Name} REMOVE {copy.Name}.";
+
+    /// <summary>Returns the stamps, and drops the copies of tables that their schema no longer has. A new name gets a new copy.</summary>
+    private async Task<Stamp?[]> FindSourcesAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        var stamps = await FindStampsAsync(connection, events.Tables, cancellationToken);
+        var found = events.Tables.Index().Where(one => one.Item is { IsFound: true, Phase: not CopyPhase.Removed }).ToList();
+        foreach (var (number, copy) in found)
+        {
+            // Storage format 3 kept the rows of a dropped table, which may be the last that exist.
+            var isKept = stamps[number] is null && copy.Problem == DescribeLoss(copy);
+            if (isKept || SchemaTables.StillHas(Plan.Output, events.Exclusions, copy, stamps[number]))
+                continue;
+
+            events.Drop(number);
+            _seen.Remove(copy.Name);
+        }
+
+        return stamps;
     }
 
     private async Task<bool> TryFindNewAsync(NpgsqlConnection connection, Stamp?[] stamps, CancellationToken cancellationToken)
@@ -115,7 +153,8 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         _searchedAt = time.GetTimestamp();
         var copies = events.Tables.Zip(stamps).Where(one => one.First.Phase != CopyPhase.Removed).ToList();
         var found = await SchemaTables.FindAsync(
-            connection, Plan.Output, copies.Select(one => one.Second?.Id ?? 0), copies.Select(one => one.First.Name), cancellationToken);
+            connection, Plan.Output, events.Exclusions, copies.Select(one => one.Second?.Id ?? 0), copies.Select(one => one.First.Name),
+            cancellationToken);
         foreach (var copy in found.Take(MirrorPlan.MaxTables - copies.Count))
             events.Add(copy with { Request = Plan.RequestFor(copy.Name)?.Id ?? default });
 
@@ -127,22 +166,30 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         var copy = events.Tables[number];
         if (stamp is null)
         {
-            var remedy = $"To take it out of the stream, run ALTER STREAM {Plan.Stream.Name} REMOVE {copy.Name}.";
-            var gone = Unfit(copy, $"{copy.Sources[^1]} no longer exists. {remedy}");
-            events.Set(number, copy is { IsFound: true, WasComplete: false } ? gone with { Phase = CopyPhase.Removed } : gone);
+            events.Set(number, Unfit(copy, DescribeLoss(copy)));
             return null;
         }
 
-        copy = copy.Id == stamp.Id ? copy : copy.Waiting() with { Id = stamp.Id, Shape = null };
+        var replaced = $"Another table has taken the name {stamp.Name}.";
+        if (copy.Id != stamp.Id)
+        {
+            events.Exclusions.Inherit(copy.Id, stamp.Id);
+            copy = (copy.Id == 0 ? copy.Waiting() : copy.Outdated(replaced)) with { Id = stamp.Id, Shape = null, Ranges = null };
+        }
+
         var earlier = copy.Sources.TakeWhile(name => name != stamp.Name);
         copy = copy with { Sources = [.. earlier, stamp.Name], Expected = stamp.Rows };
         ReplicatedTable table;
         SourceShape shape;
+        SourceColumn[] leftOut;
         try
         {
-            table = await ReplicatedTable.FindAsync(connection, stamp.Name, null, RowIdentity.KeyOrOldRow, stop);
+            var whole = await ReplicatedTable.FindAsync(connection, stamp.Name, null, RowIdentity.KeyOrOldRow, stop);
+            table = events.Exclusions.Apply(stamp.Source, whole);
+            leftOut = SourceShape.Of(whole with { Columns = [.. whole.Columns.Except(table.Columns)] }, null, null).Columns;
             var listed = Plan.Listed.FirstOrDefault(one => MirrorPlan.IsSame(one.Name, copy.Name)).Table;
             shape = SourceShape.Of(table.Unlogged is null ? table : throw new ClusterException(table.Unlogged), listed, copy.Shape);
+            shape = PlainNumerics.Apply(shape, copy.Ranges);
             _ = CopyHeading.SchemaOf(shape.Layout, []);
         }
         catch (Exception e) when (e is ClusterException or TableException)
@@ -151,16 +198,20 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
             return null;
         }
 
+        if (copy.IsUnfit)
+            copy = copy.Outdated($"{stamp.Name} could not be copied for a while.");
+
         // Another table may have taken the name since the stamp.
-        copy = copy.IsUnfit || table.Relations[0].Id != stamp.Id ? copy.Waiting() : copy;
+        copy = table.Relations[0].Id == stamp.Id ? copy : copy.Outdated(replaced);
+        var others = leftOut is [] && copy.LeftOut is null ? null : leftOut;
         if (!copy.TakesChanges)
         {
-            events.Set(number, copy with { Shape = shape });
+            events.Set(number, copy with { Shape = shape, LeftOut = others });
             return table;
         }
 
-        var migration = new Migration(connection, table, copy.Shape!, shape);
-        var next = await migration.ApplyAsync(copy, MirroredTable.RefreshRemedy(Plan.Stream.Name, copy.Name), stop);
+        var migration = new Migration(connection, table, copy.Shape!, shape, others);
+        var next = await migration.ApplyAsync(copy, stop);
         if (next.TakesChanges && migration.Removals.Count > 0)
             events.Remove(number, string.Join(" OR ", migration.Removals));
 
@@ -172,4 +223,5 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
 }
 
 /// <summary>A source at one moment. <c>Hash</c> changes with each migration, and <c>Rows</c> is an estimate.</summary>
-internal sealed record Stamp(uint Id, string Name, string Hash, long Rows);
+/// <remarks><c>IsTable</c> is false for a view or a partition.</remarks>
+internal sealed record Stamp(uint Id, string Name, string Hash, long Rows, SourceName Source, bool IsTable);

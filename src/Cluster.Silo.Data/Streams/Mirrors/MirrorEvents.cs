@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors.Selection;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Mirrors;
@@ -24,6 +25,8 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
 
     public IReadOnlyList<MirroredTable> Tables => _tables;
 
+    public Exclusions Exclusions { get; } = new(plan.Output, start.Mirror?.LeftOut ?? []);
+
     public string? Publication { get; set; } = start.Mirror?.Publication;
 
     public DateTimeOffset? CaughtUpAt { get; set; } = start.Mirror?.CaughtUpAt;
@@ -45,10 +48,16 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     /// <summary>Sets a copy's state, and removes all its rows.</summary>
     public void Clear(int number, MirroredTable next) => AddHeading(number, CopyHeading.Of(_tables[number] = next), ChangeKind.Clear);
 
+    /// <summary>Ends a copy, and drops its table.</summary>
+    public void Drop(int number) => Clear(number, _tables[number].Waiting() with { Phase = CopyPhase.Removed });
+
     public void Remove(int number, string condition) => AddHeading(number, CopyHeading.Of(_tables[number]) with { Removes = condition });
 
-    public void Compare(int number, CopyChecksum checksum) =>
-        AddHeading(number, CopyHeading.Of(_tables[number] = _tables[number] with { Doubt = null }) with { Checksum = checksum });
+    public void Compare(int number, CopyChecksum checksum)
+    {
+        _tables[number] = _tables[number] with { Doubt = null, Comparison = checksum };
+        AddHeading(number, CopyHeading.Of(_tables[number]) with { Checksum = checksum });
+    }
 
     /// <summary>Notes a snapshot's last row.</summary>
     public void Advance(int number, string?[] row, int count)
@@ -87,7 +96,7 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     public string WritePosition()
     {
         var tables = _tables.FindAll(copy => copy.Phase != CopyPhase.Removed);
-        var mirror = new MirrorState(tables, plan.Stream.Revision, Publication, CaughtUpAt);
+        var mirror = new MirrorState(tables, plan.Stream.Revision, Publication, CaughtUpAt) { LeftOut = Exclusions.Known };
         return (At with { Mark = null, OtherMarks = [], Key = null, Mirror = mirror }).Write();
     }
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors.Refills;
 using Cluster.Streams;
 using Npgsql;
 using NpgsqlTypes;
@@ -24,6 +25,7 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
 
     private readonly ChangeSlot _slot;
     private readonly MirrorEvents _events;
+    private readonly CopyVerdicts _verdicts;
     private readonly TimeProvider _time;
     private readonly MirrorCatalog _catalog;
     private readonly MirrorPublication _publication;
@@ -37,15 +39,16 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
     private long? _confirmedAt;
     private string? _gap;
 
-    public MirrorFeed(ChangeSlot slot, MirrorEvents events, TimeProvider time)
+    public MirrorFeed(ChangeSlot slot, MirrorEvents events, CopyVerdicts verdicts, TimeProvider time)
     {
-        (_slot, _events, _time) = (slot, events, time);
+        (_slot, _events, _verdicts, _time) = (slot, events, verdicts, time);
         (_catalog, _publication) = (new(events, time), new(slot.Publication, events, time));
     }
 
     private LogPosition At { get => _events.At; set => _events.At = value; }
 
     private IEnumerable<MirroredTable> Due => _events.Tables.Where(copy => copy is { NeedsSnapshot: true, Membership: not 0 }
+        && (copy.TakesChanges || copy.Budget.NextAt <= _time.GetUtcNow())
         && (!_failedAt.TryGetValue(copy.Name, out var at) || _time.GetElapsedTime(at) > RetryInterval));
 
     public void Commit(string position) => _committed = position;
@@ -246,6 +249,7 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
             return false;
 
         await WaitUntilVisibleAsync(connection, read, cancellationToken);
+        await _verdicts.FollowAsync(_events, cancellationToken);
         await _catalog.RefreshAsync(connection, cancellationToken);
         var version = await _publication.RefreshAsync(connection, cancellationToken);
         if (version is null || version != _events.Publication)

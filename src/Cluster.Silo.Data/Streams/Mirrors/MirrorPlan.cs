@@ -28,12 +28,12 @@ internal sealed record MirrorPlan(StreamPlan Stream, PostgresTables Source, Mirr
     public SnapshotRequest? RequestFor(string name) => Array.Find(Output.Requests, request => IsSame(request.Table, name));
 
     /// <summary>Adds tables, in place of those whose copies have the same names.</summary>
-    public MirrorPlan Adding(IReadOnlyList<(string Name, DatabaseTable Table)> tables, IEnumerable<string> schemas)
+    public MirrorPlan Adding(IReadOnlyList<(string Name, DatabaseTable Table)> tables)
     {
         var names = tables.Select(table => table.Name).ToList();
         var plan = Listing(Listed.ExceptBy(names, table => table.Name, StringComparer.OrdinalIgnoreCase).Concat(tables));
         string[] removed = [.. Output.Removed.Except(names, StringComparer.OrdinalIgnoreCase)];
-        return plan with { Output = plan.Output with { Schemas = [.. Output.Schemas.Union(schemas)], Removed = removed } };
+        return plan with { Output = plan.Output with { Removed = removed } };
     }
 
     public MirrorPlan Removing(IReadOnlyList<string> names)

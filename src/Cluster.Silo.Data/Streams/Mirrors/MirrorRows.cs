@@ -1,4 +1,5 @@
 using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors.Refills;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
 using Npgsql;
@@ -61,7 +62,7 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
             var row = rows[i].After!;
             var values = Encode(number, row);
             events.AddRow(number, null, values);
-            var isLetter = values is null && events.Plan.HasDeadLetters;
+            var isLetter = values is null && events.Plan.HasDeadLetters && events.Tables[number].TakesChanges;
             if (isLetter)
                 _batches.Add(events.TakeBatch(waiting) with { Position = PositionBefore(i) });
 
@@ -122,7 +123,8 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
         {
             var row = IfReached(number, ColumnsOf(number, change)?.Arrange(change.After, events.Tables[number].Shape!.Columns.Length));
             var isNew = (events.At.Lsn, events.At.Steps) != (past.Lsn, past.Steps);
-            if (isNew && row is not null && LetterOf(number, row) is { } letter)
+            var letter = isNew && row is not null ? LetterOf(number, row) : null;
+            if (letter is not null && PlainNumerics.TryWiden(events.Tables[number], row!) is null)
             {
                 _batches.Add(events.TakeBatch(waiting));
                 events.At = past;
@@ -149,7 +151,7 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
         var lacksValues = before is null && after?.Contains(ChangeLog.Unchanged) == true;
         if (!isIdentified || lacksValues)
         {
-            events.Set(number, copy.Waiting());
+            events.Set(number, copy.Outdated($"The log has a change of {copy.Sources[^1]} that the copy cannot apply."));
             return;
         }
 
@@ -169,14 +171,14 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
         var (copy, shape) = (events.Tables[number], events.Tables[number].Shape!);
         if (shape.Leaves.All(relations.Contains))
         {
-            events.Clear(number, copy with { LacksRows = false });
+            events.Clear(number, copy with { LacksRows = false, Comparison = null });
             return;
         }
 
         var conditions = shape.Relations.Where(relation => relation.IsLeaf && relations.Contains(relation.Id))
             .Select(partition => PartitionBounds.ConditionOf(shape, partition)).ToList();
         if (conditions.Contains(null))
-            events.Set(number, copy.Waiting());
+            events.Set(number, copy.Outdated($"A partition of {copy.Sources[^1]} was truncated."));
         else
             events.Remove(number, string.Join(" OR ", conditions));
     }
@@ -184,17 +186,23 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
     private TextRows EncoderOf(int number) => _encoders.GetValueOrDefault(number)
         ?? (_encoders[number] = new(events.Tables[number].Shape!.Columns.Select(column => column.NewConversion())));
 
-    /// <summary>Returns null if a value does not fit. That stops the copy, unless such rows are to be left out.</summary>
+    /// <summary>Returns null if a value does not fit. That stops the copy, unless it can widen or leave out the row.</summary>
     private byte[]? Encode(int number, string?[] row)
     {
         if (EncoderOf(number).TryEncode(row, out _) is { } values)
             return values;
 
         var (copy, stream) = (events.Tables[number], events.Plan.Stream.Name);
+        if (PlainNumerics.TryWiden(copy, row) is { } widened)
+        {
+            events.Set(number, widened);
+            return null;
+        }
+
         if (events.Plan.HasDeadLetters || events.Plan.RequestFor(copy.Name) is { SkipsRows: true })
         {
             // A comparison would find the missing row.
-            events.Set(number, copy.Doubt is null ? copy with { LacksRows = true } : copy.Waiting());
+            events.Set(number, copy.Doubt is null ? copy with { LacksRows = true } : copy.Outdated(copy.Doubt.Reason));
             return null;
         }
 

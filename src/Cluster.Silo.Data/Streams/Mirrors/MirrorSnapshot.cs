@@ -112,7 +112,10 @@ internal sealed class MirrorSnapshot : IAsyncDisposable
             yield break;
 
         if (copy.Phase == CopyPhase.Waiting)
-            _events.Clear(number, copy.Waiting() with { Phase = CopyPhase.Filling });
+        {
+            var budget = copy.Budget.Spend(copy.Expected, _time.GetUtcNow());
+            _events.Clear(number, copy.Waiting() with { Phase = CopyPhase.Filling, Budget = budget });
+        }
 
         var waiting = $"Reading the snapshot of {table.Table.Quoted}.";
         if (copy.Phase != CopyPhase.Following)
@@ -127,7 +130,7 @@ internal sealed class MirrorSnapshot : IAsyncDisposable
                     yield break;
             }
 
-            _events.Set(number, _events.Tables[number] with { Phase = CopyPhase.Following, WasComplete = true, Key = null });
+            _events.Set(number, _events.Tables[number] with { Phase = CopyPhase.Following, WasComplete = true, Key = null, Cause = null });
         }
 
         if (_events.Tables[number] is { Doubt: { } doubt, Shape: { } shape })
@@ -136,7 +139,7 @@ internal sealed class MirrorSnapshot : IAsyncDisposable
             var columns = shape.Columns.Where((column, i) => i < shape.Keys || shape.Keys == 0 || doubt.Columns.Contains(column.Number));
             var value = await CopyChecksum.ComputeAsync(_connection, table.Table.Quoted, columns, cancellationToken);
             var problem = $"{doubt.Reason} The source now has other values than the copy.";
-            _events.Compare(number, new([.. columns.Select(column => column.Number)], value, problem));
+            _events.Compare(number, new([.. columns.Select(column => column.Number)], value, problem) { Id = Guid.NewGuid() });
         }
     }
 }

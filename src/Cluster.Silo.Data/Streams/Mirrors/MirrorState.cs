@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
 using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors.Refills;
+using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Mirrors;
 
@@ -8,7 +10,11 @@ namespace Cluster.Silo.Streams.Mirrors;
 /// <param name="Revision">The revision of the plan that the tables follow.</param>
 /// <param name="Publication">The publication's version since the first snapshot.</param>
 /// <param name="CaughtUpAt">When the server last had no changes beyond the position.</param>
-internal sealed record MirrorState(IReadOnlyList<MirroredTable> Tables, Guid Revision, string? Publication, DateTimeOffset? CaughtUpAt);
+internal sealed record MirrorState(IReadOnlyList<MirroredTable> Tables, Guid Revision, string? Publication, DateTimeOffset? CaughtUpAt)
+{
+    /// <summary>The tables and columns that the stream has left out.</summary>
+    public LeftOutName[] LeftOut { get; init; } = [];
+}
 
 /// <summary>The numbers are stored.</summary>
 internal enum CopyPhase
@@ -76,6 +82,29 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
     /// <summary>Set if rows may have changed without being logged. The copy is then compared with its source.</summary>
     public Doubt? Doubt { get; init; }
 
+    /// <summary>The last comparison, until its result is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public CopyChecksum? Comparison { get; init; }
+
+    /// <summary>The change of the source for which the copy takes a new snapshot by itself, until that is complete.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Cause { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public SnapshotBudget Budget { get; init; }
+
+    /// <summary>See <see cref="PlainNumerics"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public NumericRange[]? Ranges { get; init; }
+
+    /// <summary>The columns that the log has, but <see cref="Shape"/> and the copy leave out. Null if there never was one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public SourceColumn[]? LeftOut { get; init; }
+
+    /// <summary>The source's definition with the columns that are left out.</summary>
+    [JsonIgnore]
+    public SourceShape WholeShape => Shape! with { Columns = [.. Shape.Columns, .. LeftOut ?? []] };
+
     [JsonIgnore]
     public bool TakesChanges => Phase is CopyPhase.Following or CopyPhase.Filling;
 
@@ -96,7 +125,7 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
     {
         { Phase: CopyPhase.Removed } => null,
         { Problem: { } problem } => StoppedWarning(Name, problem),
-        { Phase: not CopyPhase.Following, WasComplete: true } => $"The copy {Name} is out of date until its new snapshot is complete.",
+        { Phase: not CopyPhase.Following, WasComplete: true } => OutdatedWarning(Name, Cause),
         { Phase: not CopyPhase.Following } => FirstWarning(Name),
         { Doubt: { } doubt } => $"The copy {Name} may differ from its source, until the stream has compared them. {doubt.Reason}",
         { LacksRows: true } => $"The copy {Name} lacks rows with values that its columns cannot hold.",
@@ -104,6 +133,9 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
     };
 
     public static string FirstWarning(string name) => $"The copy {name} lacks rows until its first snapshot is complete.";
+
+    public static string OutdatedWarning(string name, string? cause) =>
+        $"The copy {name} is out of date until its new snapshot is complete. {cause}".TrimEnd();
 
     public static string StoppedWarning(string name, string problem) => $"The copy {name} does not follow PostgreSQL. {problem}";
 
@@ -120,7 +152,14 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
         Shape = Shape,
         Expected = Expected,
         Problem = problem,
+        Cause = Cause,
+        Budget = Budget,
+        Ranges = Ranges,
+        LeftOut = LeftOut,
     };
+
+    /// <summary>Gives up rows that no longer equal the source's. A new snapshot begins as soon as the budget allows.</summary>
+    public MirroredTable Outdated(string cause) => Waiting() with { Cause = cause };
 
     public MirroredTable Stopped(string problem) => Waiting(problem) with { Phase = CopyPhase.Stopped };
 
@@ -128,7 +167,7 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
     public MirroredTable Doubting(IEnumerable<int> columns, string reason)
     {
         var reasons = Doubt?.Reason.Contains(reason, StringComparison.Ordinal) == true ? Doubt.Reason : $"{Doubt?.Reason} {reason}".Trim();
-        return LacksRows ? Waiting() : this with { Doubt = new([.. columns.Union(Doubt?.Columns ?? [])], reasons) };
+        return LacksRows ? Outdated(reason) : this with { Doubt = new([.. columns.Union(Doubt?.Columns ?? [])], reasons) };
     }
 }
 

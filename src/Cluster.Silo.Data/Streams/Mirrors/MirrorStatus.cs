@@ -68,7 +68,7 @@ internal static class MirrorStatus
             Table = copy.Name,
             Source = copy.Sources[^1],
             State = StateOf(copy),
-            Message = copy.Problem ?? (copy.Phase == CopyPhase.Following ? copy.Warning : null),
+            Message = copy.Problem ?? (copy.Phase == CopyPhase.Following ? copy.Warning : copy.Cause) ?? LeftOutNote(copy),
         }).ToList();
 
         // A new plan may have ended a problem.
@@ -94,6 +94,9 @@ internal static class MirrorStatus
     }
 
     private static bool NeedsPerson(MirroredTable copy) => copy.Phase == CopyPhase.Stopped;
+
+    private static string? LeftOutNote(MirroredTable copy) =>
+        copy.LeftOut is [_, ..] columns ? $"It leaves out {string.Join(", ", columns.Select(column => column.Name))}." : null;
 
     private static DeadLetter LetterOf(MirroredTable copy) => new("a copy that has stopped", copy.Name, copy.Problem!);
 

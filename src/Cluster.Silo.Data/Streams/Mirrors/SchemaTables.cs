@@ -1,4 +1,5 @@
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors.Selection;
 using Cluster.Streams;
 using Npgsql;
 
@@ -29,19 +30,35 @@ internal static class SchemaTables
 
     /// <summary>Returns the tables that have none of some IDs. Their copies get names that are not <paramref name="taken"/>.</summary>
     public static async Task<List<MirroredTable>> FindAsync(
-        NpgsqlConnection connection, MirrorOutput output, IEnumerable<uint> known, IEnumerable<string> taken, CancellationToken stop)
+        NpgsqlConnection connection, MirrorOutput output, Exclusions exclusions, IEnumerable<uint> known, IEnumerable<string> taken,
+        CancellationToken stop)
     {
         var (names, tables) = (taken.ToHashSet(StringComparer.OrdinalIgnoreCase), new List<MirroredTable>());
         foreach (var row in await connection.QueryAsync(FindTables, [output.Schemas, known.Select(id => (long)id).ToArray()], stop))
         {
-            string[] choices = [$"{row[2]}", $"{row[3]}_{row[2]}", $"{row[2]}_{row[0]}"];
-            var name = choices.Select(NameOf).FirstOrDefault(choice => !names.Contains(choice));
+            var source = new SourceName((uint)row[0]!, $"{row[3]}", $"{row[2]}");
+            var name = exclusions.LeavesOut(source) ? null : NamesOf(source, output).FirstOrDefault(choice => !names.Contains(choice));
             if (name is not null && !output.Removed.Contains(name, StringComparer.OrdinalIgnoreCase) && names.Add(name))
-                tables.Add(new(name, [$"{row[1]}"], CopyPhase.Waiting) { IsFound = true, Id = (uint)row[0]! });
+                tables.Add(new(name, [$"{row[1]}"], CopyPhase.Waiting) { IsFound = true, Id = source.Id });
         }
 
         return tables;
     }
 
-    private static string NameOf(string table) => string.Concat(table.Select(letter => char.IsLetterOrDigit(letter) ? letter : '_'));
+    /// <summary>Whether the schemas still give a source to the copy of this name.</summary>
+    public static bool StillHas(MirrorOutput output, Exclusions exclusions, MirroredTable copy, Stamp? stamp)
+    {
+        if (stamp is not { IsTable: true, Source: var source } || !output.Schemas.Contains(source.Schema))
+            return false;
+
+        // After a restore or a replacement, the copy's name may have the ID of the earlier table.
+        var hasName = NamesOf(source, output).Contains(copy.Name, StringComparer.OrdinalIgnoreCase)
+            || copy.Sources.SequenceEqual([stamp.Name]);
+        return hasName && !exclusions.LeavesOut(source);
+    }
+
+    /// <summary>The names that a table's copy can get, best first.</summary>
+    private static IEnumerable<string> NamesOf(SourceName source, MirrorOutput output) =>
+        new[] { source.Table, $"{source.Schema}_{source.Table}", $"{source.Table}_{source.Id}" }
+            .Select(name => output.Prefix + string.Concat(name.Select(letter => char.IsLetterOrDigit(letter) ? letter : '_')));
 }

@@ -40,7 +40,34 @@ internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<Data
 
     /// <summary>For each copy, the last request to fill it from a new snapshot.</summary>
     public SnapshotRequest[] Requests { get; init; } = [];
+
+    /// <summary>The name of the source's connection string, which the copies record.</summary>
+    public string Database { get; init; } = "";
+
+    /// <summary>The beginning of the name of each copy that AS does not name.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>The tables and columns that are never copied.</summary>
+    public NamePattern[] Excluded { get; init; } = [];
+
+    /// <summary>Whether columns are left out if their names suggest secrets, except for the <see cref="Included"/>.</summary>
+    public bool LeavesOutSecrets { get; init; }
+
+    public NamePattern[] Included { get; init; } = [];
+
+    /// <summary>What the statements found to leave out. It may be renamed before the stream first sees it.</summary>
+    public LeftOutName[] LeftOut { get; init; } = [];
 }
+
+/// <summary>Tables of a schema, or their columns. A <c>*</c> in either name stands for any text.</summary>
+internal sealed record NamePattern(string Schema, string Table, string? Column);
+
+/// <summary>A table or a column that stays out of the copies under any later name.</summary>
+/// <param name="Table">The table's ID.</param>
+/// <param name="Number">The column's number, 0 for the whole table, or -1 if only its name is known.</param>
+/// <param name="Column">A name that the column has had.</param>
+/// <param name="IsGuess">Whether only its name suggested a secret.</param>
+internal sealed record LeftOutName(uint Table, int Number = 0, string? Column = null, bool IsGuess = false);
 
 /// <summary>Asks for a new snapshot of one copy. If <paramref name="SkipsRows"/>, rows that do not fit are then left out.</summary>
 internal sealed record SnapshotRequest(string Table, Guid Id, bool SkipsRows = false);

@@ -45,6 +45,14 @@ internal sealed record SqlSource(SqlSourceKind Kind, string Name) : StreamSource
     /// <summary>The encoding applies to all kinds of files.</summary>
     public CsvOptions Options { get; init; } = new();
 
+    /// <summary>The option <c>exclude</c> of a mirror's source, until the statement has put it in the plan.</summary>
+    [JsonIgnore]
+    public string[] Excluded { get; init; } = [];
+
+    /// <summary>The option <c>include</c>, likewise.</summary>
+    [JsonIgnore]
+    public string[] Included { get; init; } = [];
+
     /// <summary>The columns as <c>read_json</c> takes them.</summary>
     [JsonIgnore]
     public string ReadJsonColumns =>

@@ -1,3 +1,4 @@
+using Cluster.Silo.Streams.Mirrors.Refills;
 using Cluster.Streams;
 using Cluster.Tests.Streams.Statements;
 
@@ -13,7 +14,7 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
     public async Task RoutineMigrations_NeedNoPerson_AndNoSnapshot()
     {
         await ExecuteAsync($"""
-            CREATE TABLE staff (id int PRIMARY KEY, password text, name varchar(20), pay numeric(6, 2), score real, born date);
+            CREATE TABLE staff (id int PRIMARY KEY, password text, name varchar(20), pay numeric(6, 2), score real, born date, rank int);
             INSERT INTO staff SELECT i, 'secret', 'n' || i, i / 4.0, 0.5, date '2000-01-01' + i FROM generate_series(1, {Rows}) i;
             CREATE TABLE payment (id int, day date, PRIMARY KEY (id, day)) PARTITION BY RANGE (day);
             CREATE TABLE january PARTITION OF payment FOR VALUES FROM ('2026-01-01') TO ('2026-02-01');
@@ -36,6 +37,8 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
         await ExecuteAsync("UPDATE staff SET pay = 3 WHERE id = 3; ALTER TABLE staff RENAME pay TO wage");
         await ExecuteAsync("ALTER TABLE staff RENAME TO people");
         await ExecuteAsync("UPDATE people SET wage = 4 WHERE id = 4; ALTER TABLE payment ADD tip int DEFAULT 1");
+        await ExecuteAsync("UPDATE people SET rank = 7 WHERE id = 5; ALTER TABLE people ALTER rank TYPE float8");
+        await ExecuteAsync("UPDATE people SET rank = 0.5 WHERE id IN (5, 6)");
         await Sql.RunAsync($"ALTER STREAM {Name} START");
         await FollowsAsync("staff", "people");
         await FollowsAsync("payment");
@@ -46,38 +49,114 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
     }
 
     [LongFact]
-    public async Task OtherMigrations_StopOnlyTheirTables_WhichKeepTheirRowsAndWarn()
+    public async Task OtherMigrations_TakeANewSnapshot_WithoutAPerson()
     {
-        (string Table, string Migration, string Words)[] cases =
+        (string Table, string Migration)[] cases =
         [
-            ("narrowed", "ALTER TABLE # ALTER n TYPE smallint", "column n of narrowed"),
-            ("recomputed", "ALTER TABLE # ALTER n TYPE bigint USING n * 2", "column n of recomputed"),
-            ("tokens", "ALTER TABLE # ADD token uuid DEFAULT gen_random_uuid()", "column token was added to tokens"),
-            ("rekeyed", "ALTER TABLE # DROP CONSTRAINT #_pkey, ADD PRIMARY KEY (n)", "key of rekeyed was (id), and is now (n)"),
-            ("odd", "ALTER TABLE # ADD valid date; UPDATE # SET valid = 'infinity' WHERE id = 1", "column valid"),
+            ("narrowed", "ALTER TABLE # ALTER n TYPE smallint"),
+            ("recomputed", "ALTER TABLE # ALTER n TYPE int USING n * 100"),
+            ("tokens", "ALTER TABLE # ADD token text DEFAULT md5(random()::text)"),
+            ("rekeyed", "ALTER TABLE # DROP CONSTRAINT #_pkey, ADD PRIMARY KEY (n)"),
+            ("worded", "ALTER TABLE # ALTER n TYPE text USING CASE WHEN n = 1 THEN 'tap' ELSE 'none' END"),
         ];
-        string[] tables = [.. cases.Select(one => one.Table), "calm"];
+        string[] tables = [.. cases.Select(one => one.Table)];
         await ExecuteAsync(string.Concat(
             tables.Select(table => $"CREATE TABLE {table} (id int PRIMARY KEY, n int); INSERT INTO {table} VALUES (1, 1), (2, 2);")));
         await MirrorAsync(tables);
 
+        // An open transaction delays each snapshot.
+        await using var writer = await OpenAsync();
+        await ExecuteAsync(writer, "BEGIN; SELECT txid_current()");
         await ExecuteAsync(string.Join(';', cases.Select(one => one.Migration.Replace("#", one.Table, StringComparison.Ordinal))));
-        foreach (var (table, _, words) in cases)
-            await WarnsAsync(table, words);
-
+        await WarnsAsync("rekeyed", "until its new snapshot is complete. The key of rekeyed was (id), and is now (n).");
+        Assert.Null((await StatusAsync(_ => true)).Problem);
+        await ExecuteAsync(writer, "COMMIT");
         await ExecuteAsync(string.Concat(tables.Select(table => $"INSERT INTO {table} VALUES (3, 3);")));
-        await FollowsAsync("calm");
-        var status = await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Stopped) == cases.Length);
-        Assert.True(status.IsProblemOfCopies);
-        Assert.Equal("1,1; 2,2", await Sql.TextAsync("FROM narrowed"));
 
-        await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'odd', types = {{valid: 'VARCHAR'}})");
-        await Sql.RunAsync($"ALTER STREAM {Name} REFRESH narrowed, recomputed");
-        await FollowsAsync("narrowed");
-        await FollowsAsync("odd");
-        await SkipAsync("tokens");
         foreach (var table in tables)
             await FollowsAsync(table);
+
+        await StatusAsync(status => status.Problem is null && status.Copies.All(copy => copy.State == TableCopyState.Following));
+    }
+
+    [LongFact]
+    public async Task PlainNumeric_GetsThePlacesOfItsValues_AndStopsOnlyItsCopyAtOneThatNoDecimalHolds()
+    {
+        await ExecuteAsync("""
+            CREATE TABLE rates (id int PRIMARY KEY, rate numeric); INSERT INTO rates VALUES (1, 0.5), (2, 100 / 3.0);
+            CREATE TABLE calm (id int PRIMARY KEY)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'rates'), follow_postgres('shop', 'calm')");
+        await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Following) == 2);
+        await ExecuteAsync("INSERT INTO rates VALUES (3, 1 / 3.0)");
+        await FollowsAsync("rates", "(SELECT id, rate::numeric(38, 20) FROM rates) t");
+
+        await ExecuteAsync("INSERT INTO rates VALUES (4, 1e20); INSERT INTO calm VALUES (1)");
+        await WarnsAsync("rates", "cannot hold 100000000000000000000");
+        await FollowsAsync("calm");
+        Assert.True((await StatusAsync(status => status.HeldAt is not null)).IsProblemOfCopies);
+    }
+
+    [Fact]
+    public void Budget_AllowsTenSnapshotsAtOnce_ThenSpacesThemByTheirSize_AndRenewsItself()
+    {
+        var (now, small, large) = (DateTimeOffset.UnixEpoch, default(SnapshotBudget), default(SnapshotBudget));
+        for (var i = 0; i < 10; i++)
+        {
+            Assert.True(small.NextAt <= now && large.NextAt <= now);
+            (small, large) = (small.Spend(0, now), large.Spend(30_000_000, now));
+        }
+
+        Assert.Equal((now.AddMinutes(1), now.AddHours(1)), (small.NextAt, large.NextAt));
+        Assert.Equal(now.AddMinutes(2), small.Spend(0, small.NextAt).NextAt);
+        Assert.Equal(default(SnapshotBudget).Spend(0, now.AddMinutes(10)), small.Spend(0, now.AddMinutes(10)));
+    }
+
+    [LongestFact]
+    public async Task Copy_ThatHasUsedItsBudget_SaysSo_AndContinuesByItself()
+    {
+        // The server's estimate makes each snapshot cost two minutes.
+        await ExecuteAsync("CREATE TABLE restless (id int PRIMARY KEY, n int) WITH (autovacuum_enabled = false)");
+        await ExecuteAsync("INSERT INTO restless VALUES (1, 1); UPDATE pg_class SET reltuples = 1e6 WHERE relname = 'restless'");
+        await MirrorAsync("restless");
+        for (var i = 1; i <= SnapshotBudget.Snapshots; i++)
+        {
+            await FollowsAsync("restless");
+            await ExecuteAsync($"""
+                ALTER TABLE restless DROP CONSTRAINT restless_pkey, ADD PRIMARY KEY ({(i % 2 == 0 ? "id" : "n")});
+                UPDATE restless SET n = n + 1; UPDATE pg_class SET reltuples = 1e6 WHERE relname = 'restless'
+                """);
+        }
+
+        await StatusAsync(status => status.Problem?.Contains("has used its 10 snapshots", StringComparison.Ordinal) == true);
+        await FollowsAsync("restless");
+        await StatusAsync(status => status.Problem is null);
+    }
+
+    [LongestFact]
+    public async Task Deployment_OfManyMigrationsOverManyTables_NeedsNoPerson()
+    {
+        var tables = Enumerable.Range(0, 56).Select(number => $"zoned{number}").ToList();
+        await ForEachAsync("CREATE TABLE # (id int PRIMARY KEY, at timestamp, n int); INSERT INTO # VALUES (1, '2020-02-02', 1)");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR {string.Join(", ", tables.Select(one => $"follow_postgres('shop', '{one}')"))}");
+        await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Following) == tables.Count);
+
+        await ForEachAsync("ALTER TABLE # ALTER at TYPE timestamptz");
+        for (var i = 2; i < 12; i++)
+            await ForEachAsync($"ALTER TABLE # ALTER n TYPE int USING n + 1; INSERT INTO # VALUES ({i}, now(), {i})");
+
+        foreach (var table in tables)
+        {
+            await FollowsAsync(
+                $"(SELECT id, n, epoch_us(at) AS us FROM {table})",
+                $"(SELECT id, n, (extract(epoch FROM at) * 1000000)::bigint AS us FROM {table}) t");
+        }
+
+        async Task ForEachAsync(string statement)
+        {
+            foreach (var table in tables)
+                await ExecuteAsync(statement.Replace("#", table, StringComparison.Ordinal));
+        }
     }
 
     [LongFact]

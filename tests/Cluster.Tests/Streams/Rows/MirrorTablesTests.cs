@@ -122,8 +122,6 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
 
         await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync(Migration));
         await ExecuteAsync($"ALTER TABLE likes REPLICA IDENTITY FULL; {Migration}; ALTER TABLE likes REPLICA IDENTITY DEFAULT");
-        await StatusAsync(status => status.Copies.Single().State == TableCopyState.Stopped);
-        await Sql.RunAsync($"ALTER STREAM {Name} REFRESH likes");
 
         await FollowsAsync("likes");
     }
@@ -133,15 +131,15 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
     {
         await ExecuteAsync("""
             CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE two (id int PRIMARY KEY, n numeric);
-            INSERT INTO one SELECT generate_series(1, 500); INSERT INTO two VALUES (1, 10 / 3.0)
+            INSERT INTO one SELECT generate_series(1, 500); INSERT INTO two VALUES (1, 'NaN')
             """);
         await using var appHost = await FakeAppHost.StartAsync();
         Assert.Equal("", await FailureOfAsync("one", "--deletion-vectors"));
         Assert.Equal("500", await Sql.TextAsync("SELECT count(*) FROM one"));
         Assert.Contains("has other options", await FailureOfAsync("two", "--interval", "5"), StringComparison.Ordinal);
-        Assert.Contains("cannot hold 3.333", await FailureOfAsync("one", "two"), StringComparison.Ordinal);
+        Assert.Contains("cannot hold NaN", await FailureOfAsync("one", "two"), StringComparison.Ordinal);
         Assert.Equal("", await FailureOfAsync("--type", "two.n=VARCHAR"));
-        Assert.Equal("1,3.3333333333333333", await Sql.TextAsync("FROM two"));
+        Assert.Equal("1,NaN", await Sql.TextAsync("FROM two"));
 
         await Sql.RunAsync("DROP TABLE two");
         await ExecuteAsync("UPDATE two SET n = 2");

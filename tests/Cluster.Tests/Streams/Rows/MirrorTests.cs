@@ -53,14 +53,12 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         await Sql.BecomesAsync("FROM parts", "a,10,4,it's \"red\"; c,3,NULL,it's \"red\"; d,4,1,NULL");
 
         await ExecuteAsync("ALTER TABLE parts ADD token uuid DEFAULT gen_random_uuid()");
-        await StatusAsync(status => status.HeldAt is not null);
         await ExecuteAsync("ALTER TABLE parts DROP color, DROP token, ALTER size TYPE numeric(3, 1) USING size / 2.0");
-        await SkipAsync("parts");
-        await Sql.BecomesAsync("FROM parts", "a,10,2.0; c,3,NULL; d,4,0.5");
+        await FollowsAsync("parts");
     }
 
     [LongFact]
-    public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit_OrStops()
+    public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit()
     {
         const string Rows = "SELECT concat(id, ' ', price::numeric(38, 9), ' ', total, ' ', rate::numeric(38, 12)) FROM prices";
         await ExecuteAsync("""
@@ -82,8 +80,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         await EqualsPostgresAsync(Rows);
 
         await ExecuteAsync("ALTER TABLE prices ALTER rate TYPE numeric; DELETE FROM prices WHERE id = 3");
-        await SkipAsync("rate of prices is now read as DECIMAL(38,9)");
-        await EqualsPostgresAsync(Rows);
+        await FollowsAsync("prices", "(SELECT id, price::numeric(38, 9), total, rate::numeric(38, 9) FROM prices) t");
     }
 
     [LongFact]

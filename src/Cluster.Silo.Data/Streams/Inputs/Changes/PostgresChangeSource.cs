@@ -4,6 +4,8 @@ using Cluster.Data.Pipelines;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Streams.Mirrors.Refills;
+using Cluster.Silo.Tables;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -52,7 +54,8 @@ internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfi
     protected override FollowedTable<T>[] NewTables() => [new TypedTable<T, T>(changes.Table, row => row, default)];
 }
 
-internal sealed class PostgresTextSource(PostgresTables source, IConfiguration configuration, TimeProvider time)
+internal sealed class PostgresTextSource(
+    PostgresTables source, IConfiguration configuration, TableCatalog catalog, DeltaTables tables, TimeProvider time)
     : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time)
 {
     private bool IsMirror => source.Tables is [] or [{ Layout: null }, ..];
@@ -62,8 +65,9 @@ internal sealed class PostgresTextSource(PostgresTables source, IConfiguration c
 
     protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i))];
 
-    protected override IChangeFeed<DatabaseRow> NewFeed(ChangeSlot slot, LogPosition start, TimeProvider clock) =>
-        IsMirror ? new MirrorFeed(slot, new MirrorEvents(MirrorPlan.Find(Plan)!, start), clock) : base.NewFeed(slot, start, clock);
+    protected override IChangeFeed<DatabaseRow> NewFeed(ChangeSlot slot, LogPosition start, TimeProvider clock) => IsMirror
+        ? new MirrorFeed(slot, new MirrorEvents(MirrorPlan.Find(Plan)!, start), new CopyVerdicts(catalog, tables, clock), clock)
+        : base.NewFeed(slot, start, clock);
 }
 
 internal sealed class PostgresRecordSource<TRows>(PostgresTables<TRows> source, IConfiguration configuration, TimeProvider time)

@@ -12,7 +12,7 @@ internal static class FollowCall
 
     public static bool IsNext(StatementReader reader) => Array.Exists(Functions, reader.Next.Is) && reader.Peek(1).Is("(");
 
-    public static SqlSource Parse(StatementReader reader, string folder)
+    public static SqlSource Parse(StatementReader reader, string folder, bool isCopy = false)
     {
         var function = reader.Name().ToLowerInvariant();
         reader.Expect("(");
@@ -39,9 +39,12 @@ internal static class FollowCall
         if (function == "follow" && !given.Contains("format"))
             source = source with { Kind = FormatOf(ExtensionOf(source.Name), reader) };
 
+        if (source.Kind == SqlSourceKind.Postgres && !isCopy && given.Contains("exclude"))
+            throw reader.Error("Only MIRROR has the option exclude. A query stores only the columns that it uses.");
+
         string[] allowed = source.Kind switch
         {
-            SqlSourceKind.Postgres => ["types"],
+            SqlSourceKind.Postgres => isCopy ? ["types", "exclude", "include"] : ["types"],
             SqlSourceKind.View => [],
             _ when function != "follow" => ["columns"],
             SqlSourceKind.Json => ["columns", "format", "encoding"],
@@ -61,6 +64,10 @@ internal static class FollowCall
         {
             case "columns" or "types":
                 return source with { Columns = Columns(reader) };
+            case "exclude":
+                return source with { Excluded = Texts(reader) };
+            case "include":
+                return source with { Included = Texts(reader) };
             case "format":
                 return source with { Kind = FormatOf(reader.Text(), reader) };
             case "encoding":
@@ -98,6 +105,17 @@ internal static class FollowCall
         while (reader.Take(",") && !reader.Sees("}"));
         reader.Expect("}");
         return [.. columns.Select(column => new SqlField(column.Key, column.Value))];
+    }
+
+    private static string[] Texts(StatementReader reader)
+    {
+        var texts = new List<string>();
+        reader.Expect("[");
+        do
+            texts.Add(reader.NameOrText());
+        while (reader.Take(",") && !reader.Sees("]"));
+        reader.Expect("]");
+        return [.. texts];
     }
 
     public static bool Flag(StatementReader reader) =>

@@ -1,8 +1,10 @@
+using Cluster.Formats;
 using Cluster.Shared;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Streams.Mirrors.Selection;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Silo.Streams.Sql.Sinks;
@@ -17,11 +19,17 @@ using Npgsql;
 namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <summary>The tables that a statement gives to a mirror.</summary>
-internal sealed class CheckedCopies
+internal sealed class CheckedCopies(MirrorOutput output)
 {
-    public List<(string Name, DatabaseTable Table)> Listed { get; } = [];
+    /// <summary>The mirror's settings with the statement's schemas and options.</summary>
+    public MirrorOutput Output => output with { LeftOut = Exclusions.Known };
 
-    public List<string> Schemas { get; } = [];
+    public Exclusions Exclusions { get; } = new(output, []);
+
+    /// <summary>The columns that are left out because their names suggest secrets.</summary>
+    public List<string> Secrets { get; } = [];
+
+    public List<(string Name, DatabaseTable Table)> Listed { get; } = [];
 
     /// <summary>The copies that can be filled now, including those of the schemas.</summary>
     public List<(SqlSink Copy, DatabaseColumn[] Columns)> Fit { get; } = [];
@@ -33,7 +41,8 @@ internal sealed class CheckedCopies
 /// <summary>
 /// Checks a stream that only copies PostgreSQL tables. Its changes go straight to the sink, so it has no state and no view.
 /// </summary>
-internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sinks, KeyedTables tables, TableCatalog catalog)
+internal sealed class MirrorPreparation(
+    DatabaseColumns databases, SinkCheck sinks, KeyedTables tables, TableCatalog catalog, TableWrites writes, CatalogStatements access)
 {
     private const string OneDatabase = "MIRROR copies different tables of one database. Create a stream for each database.";
 
@@ -46,9 +55,10 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
 
     public async Task<PreparedStream> RunAsync(CreateStream create, SqlSink[] copies, StatementAttempt attempt, CancellationToken stop)
     {
-        var output = new MirrorOutput([]) { DeletionVectors = create.Options.DeletionVectors };
+        var (database, options) = (create.Sources[0].Server!, create.Options);
+        var output = new MirrorOutput([]) { DeletionVectors = options.DeletionVectors, Prefix = options.Prefix, Database = database };
         var stream = new StreamPlan(create.Name, "", null) { Life = attempt.Order.Id };
-        var empty = new MirrorPlan(stream, new(create.Sources[0].Server!, []), output, HasDeadLetters: false);
+        var empty = new MirrorPlan(stream, new(database, []), output, HasDeadLetters: false);
         var found = await CheckAsync(empty, [], create.Sources.Zip(copies), attempt, stop);
         var names = found.Fit.ConvertAll(one => one.Copy.Name);
         var note = names.Count == 0 ? "" : $" It keeps the table{(names.Count > 1 ? "s" : "")} {string.Join(", ", names)} up to date.";
@@ -70,14 +80,11 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
             throw new SqlFailedException(OneDatabase);
 
         await using var connection = await databases.OpenAsync(plan.Source.Database, stop);
-        var found = new CheckedCopies();
-        foreach (var (source, copy) in given)
-        {
-            if (SchemaTables.IsPattern(source.Name))
-                found.Schemas.Add(await SchemaTables.SchemaOfAsync(connection, source.Name, stop));
-            else
-                found.Listed.Add((copy.Name, await CheckAsync(connection, source, copy, found, attempt, stop)));
-        }
+        var (output, schemas) = await SelectionOptions.ReadAsync(
+            connection, plan.Output, present, given.Select(one => one.Source), attempt.Warnings, stop);
+        var found = new CheckedCopies(output);
+        foreach (var (source, copy) in given.Where(one => !SchemaTables.IsPattern(one.Source.Name)))
+            found.Listed.Add((copy.Name, await CheckAsync(connection, source, copy, found, attempt, stop)));
 
         if (found.Listed.DistinctBy(one => one.Table.Name).Count() < found.Listed.Count)
             throw new SqlFailedException(OneDatabase);
@@ -85,8 +92,8 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
         var known = found.Listed.Select(one => (one.Name, Source: one.Table.Name)).Concat(present.Select(one => (one.Table, one.Source)))
             .Select(one => new MirroredTable(one.Item1, [one.Source], CopyPhase.Waiting)).ToList();
         var ids = (await MirrorCatalog.FindStampsAsync(connection, known, stop)).Select(stamp => stamp?.Id ?? 0);
-        var output = plan.Output with { Schemas = [.. found.Schemas] };
-        var others = await SchemaTables.FindAsync(connection, output, ids, known.Select(copy => copy.Name), stop);
+        var others = await SchemaTables.FindAsync(
+            connection, output with { Schemas = schemas }, found.Exclusions, ids, known.Select(copy => copy.Name), stop);
         if (known.DistinctBy(copy => copy.Name, StringComparer.OrdinalIgnoreCase).Count() + others.Count > MirrorPlan.MaxTables)
             throw new SqlFailedException($"A stream can copy up to {MirrorPlan.MaxTables} tables. Divide them among several streams.");
 
@@ -96,13 +103,19 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
             await CheckAsync(connection, source, new(SqlSinkKind.KeyedTable, table.Name), found, attempt, stop);
         }
 
-        if (found is { Fit.Count: 0, Schemas.Count: 0 })
+        if (found.Fit is [] && schemas is [])
             throw new SqlFailedException(string.Join(' ', found.Problems));
 
         foreach (var (copy, columns) in found.Fit.Where(one => !present.Any(own => MirrorPlan.IsSame(own.Table, one.Copy.Name))))
-            await CheckTableAsync(copy with { Columns = DatabaseColumns.FieldsOf(columns) }, attempt, stop);
+            await CheckTableAsync(plan, copy with { Columns = DatabaseColumns.FieldsOf(columns) }, attempt, stop);
 
         attempt.Warnings.AddRange(found.Problems.Select(problem => $"A table is left out until it can be copied. {problem}"));
+        if (found.Secrets is [var first, ..])
+        {
+            attempt.Warnings.Add($"These columns are left out, because their names suggest secrets: {string.Join(", ", found.Secrets)}. "
+                + $"To copy one, use include = ['{first}'], or --include {first}.");
+        }
+
         return found;
     }
 
@@ -117,7 +130,7 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
             await tables.ClaimAsync(copy.Name, output, attempt.OperationId, MirroredTable.FirstWarning(copy.Name), stop);
         }
 
-        return plan.Adding(found.Listed, found.Schemas);
+        return (plan with { Output = found.Output }).Adding(found.Listed);
     }
 
     private async Task<DatabaseTable> CheckAsync(
@@ -128,7 +141,11 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
         ReplicatedTable table;
         try
         {
-            table = await DatabaseColumns.FindTableAsync(connection, source.Name, RowIdentity.KeyOrOldRow, stop);
+            var whole = await DatabaseColumns.FindTableAsync(connection, source.Name, RowIdentity.KeyOrOldRow, stop);
+            var name = await SelectionOptions.NameOfAsync(connection, source.Name, stop);
+            table = found.Exclusions.Apply(name, whole);
+            var secrets = whole.Columns.Except(table.Columns).Where(read => found.Exclusions.IsGuess(name.Id, read.Number));
+            found.Secrets.AddRange(secrets.Select(read => $"{name.Table}.{read.Column.Name}"));
         }
         catch (ClusterException e) when (existing is not null)
         {
@@ -141,13 +158,30 @@ internal sealed class MirrorPreparation(DatabaseColumns databases, SinkCheck sin
         return described with { Layout = null };
     }
 
-    private async Task CheckTableAsync(SqlSink copy, StatementAttempt attempt, CancellationToken stop)
+    /// <summary>Checks that a copy's name is free, or is that of an empty table or of the mirror's former copy.</summary>
+    private async Task CheckTableAsync(MirrorPlan plan, SqlSink copy, StatementAttempt attempt, CancellationToken stop)
     {
-        await sinks.RunAsync(copy, new(SqlSourceKind.Postgres, copy.Name), attempt, stop);
-        if (await catalog.FindAsync(copy.Name, stop) is not null && (await catalog.ReadAsync(copy.Name, null, stop)).Files.Count > 0)
+        var exists = await catalog.FindAsync(copy.Name, stop) is not null;
+        try
         {
-            throw new SqlFailedException(
-                $"The table {copy.Name} has rows, which the copy would replace. Drop it, or give the copy another name with AS.");
+            if (exists)
+            {
+                var write = await writes.BeginAsync(copy.Name, WriteMode.Append, attempt.OperationId, null, stop);
+                access.CheckAccess(write.Name, write.Location, attempt);
+                var table = await catalog.ReadAsync(copy.Name, null, stop);
+                if (await CopyOrigin.IsFormerCopyAsync(table, plan, copy.Name, stop))
+                    return;
+
+                if (table.Files.Count > 0)
+                    throw new TableException("That table has rows, which the copy would replace. Drop it if you no longer need them.");
+            }
+
+            await sinks.RunAsync(copy, new(SqlSourceKind.Postgres, copy.Name), attempt, stop);
+        }
+        catch (TableException e) when (exists)
+        {
+            throw new SqlFailedException($"The name {copy.Name} is taken. {e.Message} To keep both, give this stream's copies a "
+                + "prefix with --prefix or WITH (prefix = '...'), or name this one with AS.");
         }
     }
 }

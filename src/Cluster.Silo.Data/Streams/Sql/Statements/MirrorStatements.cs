@@ -28,11 +28,13 @@ internal sealed class MirrorStatements(MirrorPreparation preparation, StreamFind
             : throw new SqlFailedException($"Another statement changed or dropped the stream {stream.Name} at the same time. Try again.");
     }
 
-    /// <summary>An empty list means all copies.</summary>
+    /// <summary>An empty list means all copies. A name may lack the prefix.</summary>
     private static List<string> Find(MirrorPlan plan, List<string> copies, string[] given) => given is [] ? copies :
     [
-        .. given.Select(name => copies.Find(copy => MirrorPlan.IsSame(copy, name)) ?? throw new SqlFailedException(
-            $"The stream {plan.Stream.Name} has no copy {name}. It has {string.Join(", ", copies.Except(plan.Output.Removed))}.")),
+        .. given.Select(name => copies.Find(copy => MirrorPlan.IsSame(copy, name))
+            ?? copies.Find(copy => MirrorPlan.IsSame(copy, plan.Output.Prefix + name))
+            ?? throw new SqlFailedException(
+                $"The stream {plan.Stream.Name} has no copy {name}. It has {string.Join(", ", copies.Except(plan.Output.Removed))}.")),
     ];
 
     private static (MirrorPlan, string) Remove(MirrorPlan plan, List<string> tables) =>
@@ -58,7 +60,8 @@ internal sealed class MirrorStatements(MirrorPreparation preparation, StreamFind
     private async Task<(MirrorPlan, string)> AddAsync(
         MirrorPlan plan, List<TableCopy> present, AddCopies add, StatementAttempt attempt, CancellationToken stop)
     {
-        var found = await StreamCreation.RefusingAsync(preparation.CheckAsync(plan, present, add.Sources.Zip(add.Copies), attempt, stop));
+        var given = add.Sources.Zip(add.CopiesWith(plan.Output.Prefix));
+        var found = await StreamCreation.RefusingAsync(preparation.CheckAsync(plan, present, given, attempt, stop));
         found.Listed.RemoveAll(one => one.Table.Types is []
             && present.Exists(copy => MirrorPlan.IsSame(copy.Table, one.Name) && copy.Source == one.Table.Name));
         await attempt.WaitForPermitAsync(isIdempotent: true, stop);

@@ -5,8 +5,11 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 /// <summary>The WITH clause of a stream that keeps copies or a keyed table.</summary>
 /// <param name="DeletionVectors">Whether the tables mark replaced rows instead of rewriting their files.</param>
 /// <param name="Interval">The time between commits, or null for the default.</param>
-internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Interval = null)
+/// <param name="Prefix">The beginning of the names of a mirror's copies.</param>
+internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Interval = null, string Prefix = "")
 {
+    private const int MaxPrefixLength = 32;
+
     private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
 
     /// <summary>Reads the clause, if it comes next.</summary>
@@ -24,13 +27,22 @@ internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Int
             {
                 "DELETION_VECTORS" => options with { DeletionVectors = FollowCall.Flag(reader) },
                 "INTERVAL" => options with { Interval = IntervalOf(reader) },
-                _ => throw reader.Error($"A stream has no option {name}. It has deletion_vectors and interval."),
+                "PREFIX" => options with { Prefix = PrefixOf(reader) },
+                _ => throw reader.Error($"A stream has no option {name}. It has deletion_vectors and interval, and MIRROR has prefix."),
             };
         });
+        if (options.Prefix is not "" && !reader.Sees("MIRROR"))
+            throw reader.Error("Only MIRROR has a prefix. Give the table's whole name after INTO TABLE.");
+
         return hasKeyedTable || reader.Sees("MIRROR")
             ? options
             : throw reader.Error("Only MIRROR and INTO TABLE ... KEY have options. Remove WITH (...).");
     }
+
+    private static string PrefixOf(StatementReader reader) =>
+        reader.Text() is { Length: <= MaxPrefixLength } prefix && prefix.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')
+            ? prefix
+            : throw reader.Error($"A prefix has up to {MaxPrefixLength} ASCII letters, digits and _, as in prefix = 'shop_'.");
 
     private static TimeSpan IntervalOf(StatementReader reader) =>
         StreamParser.TryDuration(reader) is { Ticks: > 0 } interval && interval <= MaxInterval

@@ -36,7 +36,26 @@ internal sealed record StopStream(string Name) : StreamOrder(Name);
 /// <summary><paramref name="Tables"/> names some plain copies, or is empty.</summary>
 internal sealed record RefreshTables(string Name, string[] Tables) : StreamOrder(Name);
 
-internal sealed record AddCopies(string Name, SqlSource[] Sources, SqlSink[] Copies) : StreamOrder(Name);
+/// <summary><paramref name="Names"/> has the name after AS for each source, or null.</summary>
+internal sealed record AddCopies(string Name, SqlSource[] Sources, string?[] Names) : StreamOrder(Name)
+{
+    /// <exception cref="SqlFailedException">Two copies would have the same name.</exception>
+    public SqlSink[] CopiesWith(string prefix)
+    {
+        var copies = new List<SqlSink>();
+        foreach (var (source, given) in Sources.Zip(Names))
+        {
+            var isSchema = SchemaTables.IsPattern(source.Name);
+            var name = isSchema ? source.Name : given ?? prefix + source.Name.Split('.')[^1].Trim('"');
+            if (!isSchema && copies.Exists(copy => MirrorPlan.IsSame(copy.Name, name)))
+                throw new SqlFailedException($"The stream would write the table {name} twice. Give a copy another name with AS.");
+
+            copies.Add(new(SqlSinkKind.KeyedTable, name));
+        }
+
+        return [.. copies];
+    }
+}
 
 internal sealed record RemoveCopies(string Name, string[] Tables) : StreamOrder(Name);
 
@@ -120,8 +139,9 @@ internal static class StreamParser
         var options = StreamOptions.Parse(reader, sink?.Kind == SqlSinkKind.KeyedTable);
         if (sink is null && keep is null && reader.Take("MIRROR"))
         {
-            var (_, tables, copies) = Copies(reader, name);
-            return new(name, mayExist, tables, question) { Copies = copies, DeadLetters = letters, Options = options };
+            var given = Copies(reader, name);
+            var copies = given.CopiesWith(options.Prefix);
+            return new(name, mayExist, given.Sources, question) { Copies = copies, DeadLetters = letters, Options = options };
         }
 
         if (!reader.Take("AS"))
@@ -133,24 +153,21 @@ internal static class StreamParser
 
     private static AddCopies Copies(StatementReader reader, string stream)
     {
-        var (sources, copies) = (new List<SqlSource>(), new List<SqlSink>());
+        var (sources, names) = (new List<SqlSource>(), new List<string?>());
         do
         {
-            var source = reader.Sees("follow_postgres", "(") ? FollowCall.Parse(reader, "") : throw reader.Expected("follow_postgres(...)");
-            var isSchema = SchemaTables.IsPattern(source.Name);
-            if (isSchema && (reader.Sees("AS") || source.Columns.Length > 0))
+            var source = reader.Sees("follow_postgres", "(")
+                ? FollowCall.Parse(reader, "", isCopy: true)
+                : throw reader.Expected("follow_postgres(...)");
+            if (SchemaTables.IsPattern(source.Name) && (reader.Sees("AS") || source.Columns.Length > 0))
                 throw reader.Error("A schema takes neither types nor AS. Name such a table separately, beside its schema.");
 
-            var name = reader.Take("AS") ? reader.TableName() : source.Name.Split('.')[^1].Trim('"');
-            if (!isSchema && copies.Exists(copy => MirrorPlan.IsSame(copy.Name, name)))
-                throw reader.Error($"The stream would write the table {name} twice. Give a copy another name with AS.");
-
             sources.Add(source);
-            copies.Add(new(SqlSinkKind.KeyedTable, isSchema ? source.Name : name));
+            names.Add(reader.Take("AS") ? reader.TableName() : null);
         }
         while (reader.Take(","));
 
-        return new(stream, [.. sources], [.. copies]);
+        return new(stream, [.. sources], [.. names]);
     }
 
     private static (SqlSource[] Sources, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)
