@@ -12,10 +12,10 @@ internal sealed class ScheduleChangeCommand : CliCommand
 {
     private readonly Argument<string> _name = new("NAME") { Description = "The schedule's name." };
     private readonly string _done;
-    private readonly Func<ClusterSchedules, string, CancellationToken, Task> _change;
+    private readonly Func<ClusterSchedules, string, CommandContext, CancellationToken, Task> _change;
 
     public ScheduleChangeCommand(
-        string verb, string description, string done, Func<ClusterSchedules, string, CancellationToken, Task> change)
+        string verb, string description, string done, Func<ClusterSchedules, string, CommandContext, CancellationToken, Task> change)
         : base(verb, description)
     {
         (_done, _change) = (done, change);
@@ -29,7 +29,7 @@ internal sealed class ScheduleChangeCommand : CliCommand
     {
         var name = context.Arguments.GetRequiredValue(_name);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var changing = _change(connection.Client.Schedules.IfMatch(context.IfMatch), name, cancellationToken);
+        var changing = _change(connection.Client.Schedules.IfMatch(context.IfMatch), name, context, cancellationToken);
         await changing;
         var run = changing is Task<ScheduleRun> triggered ? (await triggered).Id : null;
         if (context.Json)

@@ -30,7 +30,7 @@ internal sealed class ScheduleListCommand : CliCommand
         if (context.Json)
             context.WriteDocument(schedules, CliJson.Documents.IReadOnlyListScheduleStatus);
         else if (schedules.Count == 0)
-            context.WriteNote("There are no schedules. A program adds one with services.AddSchedule(...).");
+            context.WriteNote("There are no schedules. Add one with 'cluster schedule set'.");
         else
             Write(context, schedules, hasRuns: name is not null);
 
@@ -43,7 +43,7 @@ internal sealed class ScheduleListCommand : CliCommand
         foreach (var (schedule, isPaused, nextAt, runs) in schedules)
         {
             var last = runs.FirstOrDefault(run => run.State is not (ScheduleRunState.Skipped or ScheduleRunState.Waiting));
-            var work = KeyText.Display(schedule.Sql ?? $"saga {schedule.Saga}", 40);
+            var work = KeyText.Display(schedule.Sql?.ReplaceLineEndings(" ") ?? $"saga {schedule.Saga}", 40);
             table.AddTexts(schedule.Name, schedule.Cron, schedule.TimeZone, isPaused ? "paused" : Text(nextAt), Text(last), work);
         }
 

@@ -11,10 +11,11 @@ internal static class ApiRoles
         "CancelSaga", "StartRegisterDrill", "TerminateSaga", "RetrySagas", "CancelSagas", "TerminateSagas",
     ];
 
-    private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga"];
+    private static readonly HashSet<string> OfBoth =
+        ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga", "TriggerSchedule", "DeleteSchedule"];
 
     /// <summary>Reads whose whole response can consist of the contents of files and tables.</summary>
-    private static readonly HashSet<string> Details = ["ReadLogs", "GetResult", "DescribeModel"];
+    private static readonly HashSet<string> Details = ["ReadLogs", "GetResult", "DescribeModel", "ListSchedules", "GetSchedule"];
 
     /// <summary>Requires a role for every mutating call, including calls added later. Unlisted calls require the developer role.</summary>
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>

@@ -21,6 +21,7 @@ internal static class ApiEndpoints
         api.MapLocks();
         api.MapRegisters();
         api.MapSagas();
+        api.MapSchedules();
         api.MapTransactions();
         api.MapHealth();
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using Cluster.Schedules;
 
 namespace Cluster.Silo.Schedules;
@@ -23,6 +24,8 @@ internal sealed record ScheduleRecord(
     /// <summary>Longer than the silos need to replace one that has crashed.</summary>
     private static readonly TimeSpan MissedAfter = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan MaxOverdue = TimeSpan.FromHours(1);
+
     [Id(3)]
     public bool IsPaused { get; init; }
 
@@ -34,12 +37,45 @@ internal sealed record ScheduleRecord(
     [Id(5)]
     public long Triggers { get; init; }
 
+    [Id(6)]
+    public DateTimeOffset? SucceededAt { get; init; }
+
+    /// <summary>The last success, pause or change of times. The ticks after it should lead to a success.</summary>
+    [Id(7)]
+    public DateTimeOffset? SettledAt { get; init; }
+
+    /// <summary>A record from before <see cref="SucceededAt"/> knows only when its runs were due.</summary>
+    public DateTimeOffset? LastSuccess => SucceededAt ?? Runs.FindLast(run => run.State == ScheduleRunState.Succeeded)?.DueAt;
+
+    /// <summary>A run that is being tried again, or else the last one that did any work, unless it succeeded.</summary>
+    public ScheduleRun? FailedRun => Runs.Find(run => run is { State: ScheduleRunState.Running, IsLaunched: false, Message: not null })
+        ?? (LastWork is { State: not ScheduleRunState.Succeeded } last ? last : null);
+
     public string ETag => ETags.Of(Definition, IsPaused, Triggers);
 
     public DateTimeOffset? NextAt => IsPaused ? null : Ticks.Of(Definition).After(Through);
 
     /// <summary>Whether ticks have to wait before they can become runs. They may then count as missed.</summary>
     public bool IsFull => Runs.Count(run => !run.IsFinal) >= MaxOpenRuns;
+
+    private ScheduleRun? LastWork => Runs.FindLast(run => run is { IsFinal: true, State: not ScheduleRunState.Skipped });
+
+    /// <summary>The time since the second tick without a success. The first tick's run has until then to end.</summary>
+    public TimeSpan OverdueBy(DateTimeOffset now)
+    {
+        var ticks = Ticks.Of(Definition);
+        var second = ticks.After(SettledAt ?? Through) is { } first ? ticks.After(first) : null;
+        return !IsPaused && second < now ? now - second.Value : TimeSpan.Zero;
+    }
+
+    public ScheduleStatus StatusAt(DateTimeOffset now) => new(Definition, IsPaused, NextAt, Runs.Reverse().ToArray())
+    {
+        ETag = ETag,
+        SucceededAt = LastSuccess,
+        Problem = FailedRun is { } run ? $"The run {run.Id} has not succeeded. {run.Message}"
+            : OverdueBy(now) > MaxOverdue ? $"No run has succeeded since {SettledAt ?? Through:u}."
+            : null,
+    };
 
     /// <summary>New times apply from now on.</summary>
     public ScheduleRecord Redefine(ScheduleDefinition definition, string folder, DateTimeOffset now)
@@ -51,13 +87,35 @@ internal sealed record ScheduleRecord(
     public ScheduleRecord Pause(bool isPaused, DateTimeOffset now) =>
         isPaused == IsPaused ? this : SkipTo(now) with { IsPaused = isPaused };
 
-    public string IdOfTrigger(string request) => Definition.Name + Manual + request;
+    /// <summary>A saga learns its tick only from the run's ID.</summary>
+    public string IdOfTrigger(string request, DateTimeOffset? tick) =>
+        Definition.Name + Manual + (tick is { } named ? $"{TextOf(named)}-{request}" : request);
 
-    public ScheduleRecord Trigger(string request, DateTimeOffset now) => Find(IdOfTrigger(request)) is not null ? this
-        : IsFull ? throw new ClusterException($"The schedule {Definition.Name} has {MaxOpenRuns} runs that have not ended. Wait for them.")
-        : Add(new ScheduleRun(IdOfTrigger(request), now, ScheduleRunState.Waiting)) with { Triggers = Triggers + 1 };
+    public ScheduleRecord Trigger(string request, DateTimeOffset now, DateTimeOffset? tick = null)
+    {
+        var id = IdOfTrigger(request, tick);
+        if (Find(id) is not null)
+            return this;
+        if (IsFull)
+            throw new ClusterException($"The schedule {Definition.Name} has {MaxOpenRuns} runs that have not ended. Wait for them.");
+        var run = new ScheduleRun(id, tick is { } named ? CheckTick(named, now) : now, ScheduleRunState.Waiting);
+        return Add(run) with { Triggers = Triggers + 1 };
+    }
 
     public ScheduleRun? Find(string id) => Runs.Find(run => run.Id == id);
+
+    /// <summary>Returns the stored run, unless it has ended or moved on to another statement.</summary>
+    public ScheduleRun? FindAtStepOf(ScheduleRun run) =>
+        Find(run.Id) is { IsFinal: false } stored && stored.Step == run.Step ? stored : null;
+
+    /// <summary>Records the outcome of a step, unless another silo has done so.</summary>
+    public ScheduleRecord EndStep(ScheduleRun before, ScheduleRun after, DateTimeOffset now)
+    {
+        if (FindAtStepOf(before) is null)
+            return this;
+        var record = Update(before.Id, _ => after);
+        return after.State == ScheduleRunState.Succeeded ? record with { SucceededAt = now, SettledAt = now } : record;
+    }
 
     /// <summary>Turns the ticks that are due into runs, and marks those as running whose turn has come.</summary>
     public ScheduleRecord Advance(DateTimeOffset now) => (IsPaused ? this : ClaimTicks(now)).StartRuns();
@@ -71,12 +129,29 @@ internal sealed record ScheduleRecord(
         changed = changed with
         {
             Work = changed.IsFinal ? null : changed.Work,
-            Message = changed.Message?.Length > MaxMessageLength ? changed.Message[..MaxMessageLength] + "…" : changed.Message,
+            Message = Shorten(changed.Message),
+            Warnings = changed.IsFinal ? null : Shorten(changed.Warnings),
         };
         return changed == run ? this : (this with { Runs = Runs.Replace(run, changed) }).Trim(keep: changed);
     }
 
-    private ScheduleRecord SkipTo(DateTimeOffset now) => now > Through ? this with { Through = now } : this;
+    private static string? Shorten(string? text) => text?.Length > MaxMessageLength ? text[..MaxMessageLength] + "…" : text;
+
+    private static string TextOf(DateTimeOffset tick) => tick.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>Another time, such as midnight in the wrong zone, would make a statement compute a day that no tick ever has.</summary>
+    private DateTimeOffset CheckTick(DateTimeOffset tick, DateTimeOffset now)
+    {
+        if (tick > now || tick < DateTimeOffset.UnixEpoch)
+            throw new ArgumentException($"The tick {tick:s}Z has not come yet, or lies before 1970. Name a past tick.");
+
+        var next = Ticks.Of(Definition).After(tick.AddTicks(-1));
+        return next == tick
+            ? tick
+            : throw new ArgumentException($"{tick:s}Z is not a tick of the schedule {Definition.Name}. The first after it is {next:s}Z.");
+    }
+
+    private ScheduleRecord SkipTo(DateTimeOffset now) => now > Through ? this with { Through = now, SettledAt = now } : this;
 
     private ScheduleRecord ClaimTicks(DateTimeOffset now)
     {
@@ -116,8 +191,8 @@ internal sealed record ScheduleRecord(
     private ScheduleRecord Claim(DateTimeOffset tick, string? whySkipped)
     {
         var state = whySkipped is null ? ScheduleRunState.Waiting : ScheduleRunState.Skipped;
-        var run = new ScheduleRun($"{Definition.Name}@{tick.UtcDateTime:yyyyMMdd'T'HHmmss'Z'}", tick, state) { Message = whySkipped };
-        return Add(run) with { Through = tick };
+        var run = new ScheduleRun($"{Definition.Name}@{TextOf(tick)}", tick, state) { Message = whySkipped };
+        return Add(run) with { Through = tick, SettledAt = SettledAt ?? Through };
     }
 
     private ScheduleRecord StartRuns()
@@ -136,8 +211,7 @@ internal sealed record ScheduleRecord(
     /// <summary>The last run that did any work stays too, so that the ticks that overlapped a long run do not hide its outcome.</summary>
     private ScheduleRecord Trim(ScheduleRun keep)
     {
-        var lastWork = Runs.FindLast(run => run is { IsFinal: true, State: not ScheduleRunState.Skipped });
         var excess = Runs.Count(run => run.IsFinal) - KeptRuns;
-        return this with { Runs = Runs.RemoveRange(Runs.Where(run => run.IsFinal).Except([keep, lastWork!]).Take(excess)) };
+        return this with { Runs = Runs.RemoveRange(Runs.Where(run => run.IsFinal).Except([keep, LastWork!]).Take(excess)) };
     }
 }

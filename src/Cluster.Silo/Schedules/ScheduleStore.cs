@@ -21,23 +21,31 @@ internal sealed class ScheduleStore(ClusterClient cluster, TimeProvider time)
         return [.. names.Order(StringComparer.Ordinal).Select(name => records[name].Value).OfType<ScheduleRecord>()];
     }
 
-    public Task SetAsync(ScheduleDefinition definition, string folder, CancellationToken token) => cluster.Transactions.RunAsync(
-        async transaction =>
-        {
-            var register = Of(definition.Name);
-            if ((await transaction.ReadAsync(register)).Value is { } record)
+    public Task SetAsync(ScheduleDefinition definition, string folder, string? ifMatch, CancellationToken token)
+    {
+        var register = Of(definition.Name);
+        return cluster.Transactions.RunAsync(
+            async transaction =>
             {
-                transaction.Write(register, record.Redefine(definition, folder, time.GetUtcNow()));
-                return;
-            }
+                var record = (await transaction.ReadAsync(register)).Value;
+                if (record?.Definition == definition && record.Folder == folder)
+                    return;
 
-            var names = (await transaction.ReadAsync(Names)).Value ?? [];
-            if (names.Length >= MaxSchedules)
-                throw new ArgumentException($"A cluster can have {MaxSchedules} schedules. Delete some, or combine them in a saga.");
-            transaction.Write(Names, [.. names, definition.Name]);
-            transaction.Write(register, new ScheduleRecord(definition, folder, time.GetUtcNow()));
-        },
-        cancellationToken: token);
+                ETags.Check(ifMatch, record?.ETag, $"schedule {definition.Name}");
+                if (record is not null)
+                {
+                    transaction.Write(register, record.Redefine(definition, folder, time.GetUtcNow()));
+                    return;
+                }
+
+                var names = (await transaction.ReadAsync(Names)).Value ?? [];
+                if (names.Length >= MaxSchedules)
+                    throw new ArgumentException($"A cluster can have {MaxSchedules} schedules. Delete some, or combine them.");
+                transaction.Write(Names, [.. names, definition.Name]);
+                transaction.Write(register, new ScheduleRecord(definition, folder, time.GetUtcNow()));
+            },
+            cancellationToken: token);
+    }
 
     public Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken token) => cluster.Transactions.RunAsync(
         async transaction =>

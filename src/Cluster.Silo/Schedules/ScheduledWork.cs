@@ -8,8 +8,8 @@ using Cluster.Sql;
 namespace Cluster.Silo.Schedules;
 
 /// <summary>
-/// Does the work of a run. After a crash, another silo does it again under the same ID, which sagas and tables recognize. Work that cannot
-/// recognize it is marked in the schedule's record before it takes effect.
+/// Does a step of a run: its saga, or one statement. After a crash, another silo does it again under the same ID, which sagas and tables
+/// recognize. Work that cannot recognize it is marked in the schedule's record before it takes effect.
 /// </summary>
 internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore store)
 {
@@ -28,10 +28,12 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
         {
             { Cron: null } or { TimeZone: null } => "needs a cron expression and a time zone",
             { Saga: null, Sql: null } or { Saga: not null, Sql: not null } => "needs either a Saga or a Sql statement",
+            _ when !Enum.IsDefined(schedule.Missed) || !Enum.IsDefined(schedule.Overlapping) =>
+                "has an unknown rule for missed or overlapping ticks. Give the rule by its name",
             _ when Ticks.Of(schedule).After(now) is null => $"would never run: no date matches '{schedule.Cron}'",
             _ when Encoding.UTF8.GetByteCount(schedule.Sql ?? schedule.SagaState) > MaxTextBytes =>
                 $"may have {MaxTextBytes:N0} bytes of SQL or JSON. Move a long query to a view",
-            { Saga: null } when !SqlQuery.FromText(schedule.Sql!).Writes => "needs a statement that writes, such as INSERT or MERGE",
+            { Sql: { } sql } => new ScheduleScript(sql).FindProblem(),
             _ => null,
         };
         if (problem is not null)
@@ -52,72 +54,80 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
         }
     }
 
-    /// <summary>Returns the run's final state and message. After an exception, calling this method again is safe.</summary>
-    public async Task<(ScheduleRunState State, string? Message)> RunAsync(ScheduleRun run, string folder, CancellationToken stopping)
+    /// <summary>Returns the run as it is after its present step. After an exception, calling this method again is safe.</summary>
+    public async Task<ScheduleRun> RunAsync(ScheduleRun run, string folder, CancellationToken stopping)
     {
+        var script = run.Work!.Sql is { } sql ? new ScheduleScript(sql) : null;
+        var subject = script is { Count: > 1 } ? $"Statement {script.TitleOf(run.Step)} ended the run: " : "";
+        if (script is not null && run.IsLaunched)
+            return End(ScheduleRunState.Unknown, "The commit was interrupted, and this kind of statement cannot be repeated safely.");
+
         try
         {
-            return run.Work!.Saga is null ? await RunStatementAsync(run, folder, stopping) : await RunSagaAsync(run, stopping);
+            return script is null ? await RunSagaAsync(run, stopping) : await RunStatementAsync(run, script, folder, stopping);
         }
         catch (Exception refusal) when (refusal is SqlFailedException { IsTransient: false } or ArgumentException)
         {
-            return (ScheduleRunState.Failed, refusal.Message);
+            return End(ScheduleRunState.Failed, refusal.Message);
         }
         catch (SagaNotFoundException)
         {
-            return (ScheduleRunState.Unknown, "The saga was started, and has been deleted since.");
+            return End(ScheduleRunState.Unknown, "The saga was started, and has been deleted since.");
         }
+
+        ScheduleRun End(ScheduleRunState state, string reason) => run with { State = state, Message = subject + reason };
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9_.-]{1,64}\z")]
     private static partial Regex ValidName();
 
-    /// <summary>The parameter outside quotes and comments.</summary>
-    [GeneratedRegex(@"'[^']*'|""[^""]*""|--.*|/\*[\s\S]*?\*/|(?<tick>\$tick\b)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex TickOrText();
-
-    private async Task<(ScheduleRunState, string?)> RunSagaAsync(ScheduleRun run, CancellationToken stopping)
+    private async Task<ScheduleRun> RunSagaAsync(ScheduleRun run, CancellationToken stopping)
     {
         // The mark keeps a saga that has ended and was purged from starting again.
         if (!run.IsLaunched)
         {
             await cluster.Sagas.StartFromJsonAsync(run.Work!.Saga!, run.Id, run.Work.SagaState, stopping);
-            await TryMarkAsync(run, stopping);
+            await TryClaimAsync(run, marks: true, stopping);
         }
 
         var saga = await cluster.Sagas.Get(run.Id).WaitAsync(stopping);
-        return saga.State == SagaState.Completed ? (ScheduleRunState.Succeeded, null) : (ScheduleRunState.Failed, saga.Failure);
+        return saga.State == SagaState.Completed
+            ? run with { State = ScheduleRunState.Succeeded, Message = null }
+            : run with { State = ScheduleRunState.Failed, Message = saga.Failure };
     }
 
-    private async Task<(ScheduleRunState, string?)> RunStatementAsync(ScheduleRun run, string folder, CancellationToken stopping)
+    private async Task<ScheduleRun> RunStatementAsync(ScheduleRun run, ScheduleScript script, string folder, CancellationToken stopping)
     {
-        if (run.IsLaunched)
-            return (ScheduleRunState.Unknown, "The commit was interrupted, and this kind of statement cannot be repeated safely.");
-
-        var usesTick = TickOrText().Matches(run.Work!.Sql!).Any(match => match.Groups["tick"].Success);
-        var statement = SqlQuery.FromText(run.Work.Sql!, usesTick ? new Dictionary<string, object?> { ["tick"] = run.DueAt } : null);
+        var statement = script.QueryOf(run.Step, run.DueAt);
         statement.Folder = folder;
-        var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(run.Id)).AsSpan(0, 16));
-        var result = await cluster.Sql.ExecuteOnceAsync(statement, id, MarkAsync, stopping);
-        return (ScheduleRunState.Succeeded, string.Join(' ', [result.Message, .. result.Warnings]));
+        var id = new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(run.Step == 0 ? run.Id : $"{run.Id}#{run.Step}")).AsSpan(0, 16));
+        var result = await cluster.Sql.ExecuteOnceAsync(statement, id, BeforeCommitAsync, stopping);
+        var warnings = string.Join(' ', [run.Warnings, .. result.Warnings]).Trim();
+        if (run.Step + 1 < script.Count)
+            return run with { Step = run.Step + 1, IsLaunched = false, Message = null, Warnings = warnings };
 
-        async Task MarkAsync()
+        var summary = script.Count == 1 ? result.Message : $"Ran {script.Count} statements.";
+        return run with { State = ScheduleRunState.Succeeded, Message = $"{summary} {warnings}".Trim() };
+
+        // A table recognizes a repeat only while it exists. Another silo may have run this statement, and a later one that replaces it.
+        async Task BeforeCommitAsync(bool isIdempotent)
         {
-            if (!await TryMarkAsync(run, stopping))
+            var needsClaim = !isIdempotent || script.Count > 1;
+            if (needsClaim && !await TryClaimAsync(run, marks: !isIdempotent, stopping))
                 throw new OutcomeUnknownException("Another silo is committing the statement, or its schedule was deleted.");
         }
     }
 
-    /// <summary>Returns whether this call was the one that marked the run.</summary>
-    private async Task<bool> TryMarkAsync(ScheduleRun run, CancellationToken stopping)
+    /// <summary>Returns whether the stored run is still at this step, and unmarked. Only one call can mark a step.</summary>
+    private async Task<bool> TryClaimAsync(ScheduleRun run, bool marks, CancellationToken stopping)
     {
-        var isFirst = false;
-        return await store.UpdateAsync(run.Work!.Name, Mark, stopping) is not null && isFirst;
+        var isOpen = false;
+        return await store.UpdateAsync(run.Work!.Name, Claim, stopping) is not null && isOpen;
 
-        ScheduleRecord Mark(ScheduleRecord record)
+        ScheduleRecord Claim(ScheduleRecord record)
         {
-            isFirst = record.Find(run.Id) is { IsFinal: false, IsLaunched: false };
-            return record.Update(run.Id, stored => stored with { IsLaunched = true, Message = null });
+            isOpen = record.FindAtStepOf(run) is { IsLaunched: false };
+            return isOpen && marks ? record.Update(run.Id, stored => stored with { IsLaunched = true, Message = null }) : record;
         }
     }
 }

@@ -32,26 +32,24 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
 
     public void Dispose() => _stopping.Dispose();
 
-    public async Task SetAsync(ScheduleDefinition definition, string folder, CancellationToken cancellationToken)
+    public async Task SetAsync(ScheduleDefinition definition, string folder, string? ifMatch, CancellationToken cancellationToken)
     {
         await work.CheckAsync(definition, time.GetUtcNow(), cancellationToken);
-        await store.SetAsync(definition, folder, cancellationToken);
+        await store.SetAsync(definition, folder, ifMatch, cancellationToken);
         await WakeAsync();
     }
 
     public async Task<ScheduleStatus[]> ListAsync(CancellationToken cancellationToken) =>
-    [
-        .. (await store.ListAsync(cancellationToken)).Select(record =>
-            new ScheduleStatus(record.Definition, record.IsPaused, record.NextAt, record.Runs.Reverse().ToArray()) { ETag = record.ETag }),
-    ];
+        [.. (await store.ListAsync(cancellationToken)).Select(record => record.StatusAt(time.GetUtcNow()))];
 
     public async Task<bool> PauseAsync(string name, bool isPaused, string? ifMatch, CancellationToken cancellationToken) =>
         await ChangeAsync(name, ifMatch, record => record.Pause(isPaused, time.GetUtcNow()), cancellationToken) is not null;
 
-    public async Task<ScheduleRun?> TriggerAsync(string name, string request, string? ifMatch, CancellationToken cancellationToken)
+    public async Task<ScheduleRun?> TriggerAsync(
+        string name, string request, DateTimeOffset? tick, string? ifMatch, CancellationToken cancellationToken)
     {
-        var changed = await ChangeAsync(name, ifMatch, record => record.Trigger(request, time.GetUtcNow()), cancellationToken);
-        return changed?.Find(changed.IdOfTrigger(request));
+        var changed = await ChangeAsync(name, ifMatch, record => record.Trigger(request, time.GetUtcNow(), tick), cancellationToken);
+        return changed?.Find(changed.IdOfTrigger(request, tick));
     }
 
     public Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken) =>
@@ -141,14 +139,16 @@ internal sealed partial class SchedulerGrain(ScheduleStore store, ScheduledWork 
         await WakeAsync();
     }
 
-    /// <summary>Reads the run again, because another attempt may have marked or ended it.</summary>
+    /// <summary>Does one step. Reads the run again, because another attempt may have marked, advanced or ended it.</summary>
     private async Task TryRunAsync(string name, string id, string? problem, CancellationToken stopping)
     {
         var record = await store.UpdateAsync(name, stored => stored.Update(id, run => run with { Message = problem }), stopping);
         if (record?.Find(id) is not { IsFinal: false } open)
             return;
-        var (state, message) = await work.RunAsync(open, record.Folder, stopping);
-        await store.UpdateAsync(name, stored => stored.Update(id, run => run with { State = state, Message = message }), stopping);
-        LogEnded(logger, state == ScheduleRunState.Succeeded ? LogLevel.Information : LogLevel.Warning, id, state, message);
+        var next = await work.RunAsync(open, record.Folder, stopping);
+        await store.UpdateAsync(name, stored => stored.EndStep(open, next, time.GetUtcNow()), stopping);
+        var level = next.State == ScheduleRunState.Succeeded ? LogLevel.Information : LogLevel.Warning;
+        if (next.IsFinal)
+            LogEnded(logger, level, id, next.State, next.Message);
     }
 }

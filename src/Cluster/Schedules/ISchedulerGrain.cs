@@ -6,9 +6,10 @@ internal interface ISchedulerGrain : IGrainWithIntegerKey
 {
     /// <param name="definition">The schedule.</param>
     /// <param name="folder">The folder against which a statement's relative paths are resolved.</param>
+    /// <param name="ifMatch">The tag that the schedule must have, or null.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     [Alias("Set")]
-    Task SetAsync(ScheduleDefinition definition, string folder, CancellationToken cancellationToken);
+    Task SetAsync(ScheduleDefinition definition, string folder, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("List"), Idempotent]
     Task<ScheduleStatus[]> ListAsync(CancellationToken cancellationToken);
@@ -17,7 +18,8 @@ internal interface ISchedulerGrain : IGrainWithIntegerKey
     Task<bool> PauseAsync(string name, bool isPaused, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("Trigger"), Idempotent]
-    Task<ScheduleRun?> TriggerAsync(string name, string request, string? ifMatch, CancellationToken cancellationToken);
+    Task<ScheduleRun?> TriggerAsync(
+        string name, string request, DateTimeOffset? tick, string? ifMatch, CancellationToken cancellationToken);
 
     [Alias("Delete")]
     Task<bool> DeleteAsync(string name, string? ifMatch, CancellationToken cancellationToken);

@@ -21,7 +21,10 @@ public sealed record ScheduleDefinition([property: Id(0)] string Name, [property
     [Id(4)]
     public string SagaState { get; init; } = "{}";
 
-    /// <summary>Gets the statement that each tick runs. It can use the tick's time as <c>$tick</c>.</summary>
+    /// <summary>
+    /// Gets the statements that each tick runs, separated by semicolons. They run in order, each once and with its own commit. One that
+    /// fails ends the run. They can use the tick's time as <c>$tick</c>.
+    /// </summary>
     [Id(5)]
     public string? Sql { get; init; }
 

@@ -19,7 +19,15 @@ public sealed record ScheduleRun(
     [Id(4)]
     internal ScheduleDefinition? Work { get; init; }
 
-    /// <summary>Whether the work has been let loose and must not be started again.</summary>
+    /// <summary>Whether the saga, or the present statement, has been let loose and must not be started again.</summary>
     [Id(5)]
     internal bool IsLaunched { get; init; }
+
+    /// <summary>The number of statements that have taken effect, which is the index of the present one.</summary>
+    [Id(6)]
+    internal int Step { get; init; }
+
+    /// <summary>The warnings of those statements.</summary>
+    [Id(7)]
+    internal string? Warnings { get; init; }
 }

@@ -9,10 +9,10 @@ public enum ScheduleRunState
     /// <summary>The saga or statement is running, or is being tried again after a transient failure.</summary>
     Running,
 
-    /// <summary>The saga completed, or the statement took effect.</summary>
+    /// <summary>The saga completed, or all statements took effect.</summary>
     Succeeded,
 
-    /// <summary>The saga was refused, compensated or terminated, or the statement failed.</summary>
+    /// <summary>The saga was refused, compensated or terminated, or a statement failed.</summary>
     Failed,
 
     /// <summary>The tick was missed or overlapped another run, and did not run.</summary>

@@ -15,4 +15,12 @@ public sealed record ScheduleStatus(
     /// <summary>Gets a tag of the definition, the pause and the manual runs, for <see cref="ClusterSchedules.IfMatch"/>.</summary>
     [Id(4)]
     public string? ETag { get; init; }
+
+    /// <summary>Gets when a run last succeeded, or null.</summary>
+    [Id(5)]
+    public DateTimeOffset? SucceededAt { get; init; }
+
+    /// <summary>Gets why the schedule needs attention, such as the failure of its last run, or null.</summary>
+    [Id(6)]
+    public string? Problem { get; init; }
 }

@@ -126,10 +126,10 @@ public sealed class ClusterSql
     /// <summary>Runs a statement under an ID, for a caller that may crash and run it again.</summary>
     /// <param name="statement">The statement.</param>
     /// <param name="id">The same for each call. Tables and the catalog apply it once.</param>
-    /// <param name="beforeCommit">Runs before the commit of a statement that would take effect twice. It may throw to prevent that.</param>
+    /// <param name="beforeCommit">Runs before a commit, and may throw to prevent it. Gets whether a repeat would be recognized.</param>
     /// <param name="cancellationToken">Stops the polling, after which the silo drops the attempt.</param>
     internal async Task<SqlStatementResult> ExecuteOnceAsync(
-        SqlQuery statement, Guid id, Func<Task> beforeCommit, CancellationToken cancellationToken)
+        SqlQuery statement, Guid id, Func<bool, Task> beforeCommit, CancellationToken cancellationToken)
     {
         var grain = _grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
         var order = new StatementOrder(id, Question(statement), StatementPurpose.Execute);

@@ -7,7 +7,7 @@ internal static class StatementCall
     /// <exception cref="OutcomeUnknownException">An attempt was permitted to commit, and its outcome is unknown.</exception>
     public static async Task<StatementProgress> RunAsync(
         Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken,
-        Func<Task>? beforeUnrepeatableCommit = null)
+        Func<bool, Task>? beforeCommit = null)
     {
         var permitted = new HashSet<Guid>();
         while (true)
@@ -23,8 +23,8 @@ internal static class StatementCall
             if (hasRival && !progress.IsIdempotent)
                 throw Unknown("Its silo was lost during the commit.");
 
-            if (permitted.Add(progress.Attempt) && !progress.IsIdempotent && beforeUnrepeatableCommit is not null)
-                await beforeUnrepeatableCommit().ConfigureAwait(false);
+            if (permitted.Add(progress.Attempt) && beforeCommit is not null)
+                await beforeCommit(progress.IsIdempotent).ConfigureAwait(false);
 
             order = order with { Permit = progress.Attempt };
         }

@@ -14,8 +14,8 @@ public sealed class SchedulesPageTests(RunningCluster cluster, Chromium chromium
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();
         var schedules = host.Services.GetRequiredService<ClusterClient>().Schedules;
-        await schedules.SetAsync(
-            new("leap-day", "0 2 29 2 *") { TimeZone = "Europe/Berlin", Sql = "DELETE FROM no_orders WHERE note = '<b>old</b>'" }, Cancel);
+        var script = "-- Old orders first.\nDELETE FROM no_orders WHERE note = '<b>old</b>';\nVACUUM no_orders;";
+        await schedules.SetAsync(new("leap-day", "0 2 29 2 *") { TimeZone = "Europe/Berlin", Sql = script }, Cancel);
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/schedules");
         var card = tab.Page.Locator("[data-schedule='leap-day']");
@@ -29,7 +29,7 @@ public sealed class SchedulesPageTests(RunningCluster cluster, Chromium chromium
 
         await Expect(card.Locator("tbody")).ToContainTextAsync("Failed");
         await Expect(card.Locator("tbody")).ToContainTextAsync("no_orders");
-        await Expect(card).ToContainTextAsync("'<b>old</b>'");
+        Assert.Equal(script, await card.Locator(".script").InnerTextAsync());
         Assert.Single((await schedules.ListAsync(Cancel)).Single(one => one.Definition.Name == "leap-day").Runs);
         await tab.ShootBothWidthsAsync("schedules");
         await schedules.DeleteAsync("leap-day", Cancel);

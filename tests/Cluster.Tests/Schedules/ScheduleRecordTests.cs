@@ -82,6 +82,63 @@ public sealed class ScheduleRecordTests
         Assert.Equal((ScheduleRunState.Succeeded, 21), (record.Runs[0].State, record.Runs.Count));
     }
 
+    [Fact]
+    public void Trigger_WithATick_RunsForThatTime_IfItIsAPastTick()
+    {
+        var record = new ScheduleRecord(Hourly, "", At("05:30"));
+
+        var run = Assert.Single(record.Trigger("a", At("05:40"), At("02:00")).Trigger("a", At("05:41"), At("02:00")).Runs);
+
+        Assert.Equal(("job@manual-20270104T020000Z-a", At("02:00")), (run.Id, run.DueAt));
+        Assert.Contains("first after it is 2027-01-04T03:00:00Z", Refusal(At("02:01")), StringComparison.Ordinal);
+        Assert.Contains("has not come yet", Refusal(At("06:00")), StringComparison.Ordinal);
+        Assert.Contains("before 1970", Refusal(default), StringComparison.Ordinal);
+
+        string Refusal(DateTimeOffset tick) => Assert.Throws<ArgumentException>(() => record.Trigger("b", At("05:40"), tick)).Message;
+    }
+
+    [Fact]
+    public void LateOutcome_OfAnEarlierStatement_ChangesNothing()
+    {
+        var started = new ScheduleRecord(Hourly, "", Start).Advance(At("01:00"));
+        var first = started.Runs[0];
+
+        var record = started.EndStep(first, first with { Step = 1 }, At("01:01"));
+
+        Assert.Equal(1, record.Runs[0].Step);
+        Assert.Same(record, record.EndStep(first, first with { State = ScheduleRunState.Failed }, At("01:02")));
+    }
+
+    [Fact]
+    public void Failure_IsReported_UntilALaterRunSucceeds_AndTheLastSuccessOutlastsItsRun()
+    {
+        var record = End(new ScheduleRecord(Hourly, "", Start), 1, ScheduleRunState.Succeeded);
+        Assert.Null(record.StatusAt(At("01:30")).Problem);
+
+        record = Enumerable.Range(2, 30).Aggregate(record, (at, hour) => End(at, hour, ScheduleRunState.Failed));
+
+        Assert.Equal(At("01:05"), record.LastSuccess);
+        Assert.Contains("job@20270105T070000Z has not succeeded", record.StatusAt(Start).Problem, StringComparison.Ordinal);
+        Assert.Null(End(record, 32, ScheduleRunState.Succeeded).FailedRun);
+
+        static ScheduleRecord End(ScheduleRecord record, int hour, ScheduleRunState state)
+        {
+            record = record.Advance(At("00:00").AddHours(hour));
+            return record.EndStep(record.Runs[^1], record.Runs[^1] with { State = state }, At("00:05").AddHours(hour));
+        }
+    }
+
+    [Fact]
+    public void Run_ThatNeverEnds_MakesTheScheduleOverdue_ExceptDuringAPause()
+    {
+        var record = new ScheduleRecord(Hourly, "", Start).Advance(At("01:00")).Advance(At("02:00")).Advance(At("03:00"));
+
+        Assert.Equal((TimeSpan.Zero, TimeSpan.FromMinutes(70)), (record.OverdueBy(At("01:59")), record.OverdueBy(At("03:10"))));
+        Assert.Contains("No run has succeeded since", record.StatusAt(At("03:10")).Problem, StringComparison.Ordinal);
+        Assert.Equal(TimeSpan.Zero, record.Pause(true, At("03:10")).OverdueBy(At("09:00")));
+        Assert.Equal(TimeSpan.Zero, record.Pause(true, At("03:10")).Pause(false, At("09:10")).OverdueBy(At("10:30")));
+    }
+
     /// <summary>In Berlin, 02:30 does not exist on 28 March 2027, and exists twice on 31 October.</summary>
     [Theory]
     [InlineData("Europe/Berlin", "2027-03-27", "27 01:30, 28 01:00, 29 00:30")]

@@ -46,7 +46,9 @@ public sealed class ScheduleTests : IAsyncDisposable
         };
         await StartAsync(3, silo => silo.Services.AddSchedule(everySecond with { Saga = "ChoreSaga", SagaState = """{"room":"hall"}""" }));
         await _cluster!.Client.Sql.ExecuteAsync($"CREATE TABLE ticks (due TIMESTAMPTZ)", Token);
-        await Schedules.SetAsync(everySecond with { Name = "log", Sql = "INSERT INTO ticks VALUES ($tick) -- '$tick'" }, Token);
+        await _cluster.Client.Sql.ExecuteAsync($"CREATE TABLE copied (due TIMESTAMPTZ)", Token);
+        var script = "INSERT INTO ticks VALUES ($tick); INSERT INTO copied FROM ticks WHERE due = $tick -- '$tick'";
+        await Schedules.SetAsync(everySecond with { Name = "log", Sql = script }, Token);
 
         foreach (var silo in _cluster.Silos)
         {
@@ -60,7 +62,9 @@ public sealed class ScheduleTests : IAsyncDisposable
         var all = await Eventually.GivesAsync(
             () => Schedules.ListAsync(Token), now => now.SelectMany(one => one.Runs).All(run => run.State != ScheduleRunState.Running));
         Assert.All(all.SelectMany(one => one.Runs).Where(run => run.IsFinal), run => Assert.Equal(ScheduleRunState.Succeeded, run.State));
-        AssertEverySecond(await _cluster.Client.Sql.QueryAsync<DateTimeOffset>($"SELECT due FROM ticks", Token));
+        var logged = await _cluster.Client.Sql.QueryAsync<DateTimeOffset>($"SELECT due FROM ticks ORDER BY due", Token);
+        AssertEverySecond(logged);
+        Assert.Equal(logged, await _cluster.Client.Sql.QueryAsync<DateTimeOffset>($"SELECT due FROM copied ORDER BY due", Token));
         AssertEverySecond(
             _done.Keys.Select(id => DateTimeOffset.ParseExact(id, "'sweep@'yyyyMMdd'T'HHmmssK", CultureInfo.InvariantCulture)));
 
@@ -89,7 +93,7 @@ public sealed class ScheduleTests : IAsyncDisposable
         {
             var definition = new ScheduleDefinition(name, Never) { Sql = sql };
             var run = new ScheduleRun($"{name}@1", default, ScheduleRunState.Waiting) { Work = definition };
-            await store.SetAsync(definition, "/", Token);
+            await store.SetAsync(definition, "/", null, Token);
             await store.UpdateAsync(name, record => record with { IsPaused = true, Runs = [run] }, Token);
             Assert.Equal(ScheduleRunState.Succeeded, (await work.RunAsync(run, "/", Token)).State);
             return (await work.RunAsync((await store.UpdateAsync(name, record => record, Token))!.Runs[0], "/", Token)).State;
@@ -98,6 +102,43 @@ public sealed class ScheduleTests : IAsyncDisposable
         Assert.Equal(ScheduleRunState.Succeeded, await RunTwiceAsync("update", "UPDATE counts SET n = n + 1"));
         Assert.Equal(ScheduleRunState.Unknown, await RunTwiceAsync("copy", "COPY counts TO 'store://main/counts.csv'"));
         Assert.Equal([1], await _cluster.Client.Sql.QueryAsync<int>($"SELECT n FROM counts", Token));
+    }
+
+    /// <summary>Each repeated call stands for a silo that takes over, or for one that was replaced and does not know it.</summary>
+    [LongFact]
+    public async Task Statements_ThatAreRepeatedAtOnceOrLate_TakeEffectOnceAndInOrder()
+    {
+        IServiceProvider silo = null!;
+        await StartAsync(1, builder => builder.AddStartupTask((services, _) => Task.FromResult(silo = services)));
+        var (work, store) = (silo.GetRequiredService<ScheduledWork>(), silo.GetRequiredService<ScheduleStore>());
+        var definition = new ScheduleDefinition("job", Never)
+        {
+            Sql = """
+                CREATE TABLE notes AS SELECT 'a;' AS note; -- not yet; later
+                UPDATE notes SET note = note || $$b;$tick$$;
+                COPY notes TO 'store://main/notes.csv';;
+                DROP TABLE notes;
+                CREATE TABLE notes AS FROM read_csv('store://main/notes.csv', header = true, delim = ',');
+                UPDATE notes SET note = note || 'c'; /* done; */
+                """,
+        };
+
+        // The scheduler leaves the waiting run of a paused schedule alone.
+        List<ScheduleRun> steps = [new("job@1", default, ScheduleRunState.Waiting) { Work = definition }];
+        await store.SetAsync(definition, "/", null, Token);
+        await store.UpdateAsync("job", record => record with { IsPaused = true, Runs = [steps[0]] }, Token);
+        while (steps[^1] is { IsFinal: false } run)
+        {
+            var next = await work.RunAsync(run, "/", Token);
+            if (run.Step != 2)
+                next = await work.RunAsync(run, "/", Token);
+            if (run.Step == 5)
+                await Assert.ThrowsAsync<OutcomeUnknownException>(() => work.RunAsync(steps[1], "/", Token));
+            steps.Add((await store.UpdateAsync("job", record => record.EndStep(run, next, default), Token))!.Runs[0]);
+        }
+
+        Assert.Equal((ScheduleRunState.Succeeded, "Ran 6 statements."), (steps[^1].State, steps[^1].Message));
+        Assert.Equal(["a;b;$tickc"], await _cluster!.Client.Sql.QueryAsync<string>($"SELECT note FROM notes", Token));
     }
 
     [LongFact]
@@ -116,6 +157,11 @@ public sealed class ScheduleTests : IAsyncDisposable
             (valid with { TimeZone = "Mars/Olympus" }, "is unknown"),
             (valid with { Sql = null }, "either a Saga or"),
             (valid with { Sql = "SELECT 1" }, "a statement that writes"),
+            (valid with { Sql = " ; -- DELETE FROM missing" }, "a statement that writes"),
+            (valid with { Sql = "DELETE FROM missing; COMMIT" }, "in place of its statement 2 of 2 (COMMIT)"),
+            (valid with { Sql = "DELETE FROM missing WHERE a = 'b; VACUUM missing" }, "never closes a quote"),
+            (valid with { Sql = "DELETE FROM missing WHERE day = $today" }, "no value for $today"),
+            (valid with { Missed = (MissedTicks)7 }, "unknown rule"),
             (valid with { Sql = null, Saga = "Nothing" }, "Nothing"),
             (valid with { Sql = null, Saga = "ChoreSaga", SagaState = "[" }, "JSON"),
         })
@@ -140,7 +186,7 @@ public sealed class ScheduleTests : IAsyncDisposable
         IServiceProvider silo = null!;
         await StartAsync(1, builder => builder.AddStartupTask((services, _) => Task.FromResult(silo = services)));
         var stored = new ScheduleDefinition("old", "0 9 1 * MON") { Sql = "DELETE FROM missing" };
-        await silo.GetRequiredService<ScheduleStore>().SetAsync(stored, "/", Token);
+        await silo.GetRequiredService<ScheduleStore>().SetAsync(stored, "/", null, Token);
 
         await Schedules.SetAsync(stored, Token);
 
