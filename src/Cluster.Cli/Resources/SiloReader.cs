@@ -3,7 +3,7 @@ using Cluster.Membership;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>Lists the silos over one lazily opened connection. Returns failures instead of throwing.</summary>
+/// <summary>Lists the silos and their problems over one lazily opened connection. Returns failures instead of throwing.</summary>
 internal sealed class SiloReader(CommandContext context) : IAsyncDisposable
 {
     private ClusterConnection? _connection;
@@ -24,6 +24,29 @@ internal sealed class SiloReader(CommandContext context) : IAsyncDisposable
         catch (Exception e) when (e is ClusterException or CommandFailedException)
         {
             return (null, e.Message);
+        }
+    }
+
+    /// <summary>Finds the streams, copies and schedules that need attention. Call it after a read that listed the silos.</summary>
+    public async Task<(Attention[] Found, string? Error)> FindAttentionAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var client = _connection!.Client;
+        var parts = await Task.WhenAll(
+            FindAsync("streams", client.Streams.ListAsync, Attention.Of), FindAsync("schedules", client.Schedules.ListAsync, Attention.Of));
+        var errors = parts.Select(part => part.Error).OfType<string>().ToList();
+        return ([.. parts.SelectMany(part => part.Found)], errors.Count == 0 ? null : string.Join(' ', errors));
+
+        async Task<(IEnumerable<Attention> Found, string? Error)> FindAsync<T>(
+            string subject, Func<CancellationToken, Task<IReadOnlyList<T>>> list, Func<T, IEnumerable<Attention>> find)
+        {
+            try
+            {
+                return ((await list(cancellationToken).WaitAsync(timeout, cancellationToken)).SelectMany(find), null);
+            }
+            catch (Exception e) when (e is ClusterException or TimeoutException or OrleansException)
+            {
+                return ([], $"Cannot check the {subject}: {e.Message}");
+            }
         }
     }
 

@@ -2,13 +2,12 @@ using System.CommandLine;
 using Cluster.Cli.Connection;
 using Cluster.Cli.Json;
 using Cluster.LocalHosting.Control;
-using Cluster.Membership;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>cluster status</c>: the state of the resources and silos.</summary>
+/// <summary><c>cluster status</c>: the state of the resources and silos, and what needs attention.</summary>
 internal sealed class StatusCommand : CliCommand
 {
     /// <summary>
@@ -17,9 +16,12 @@ internal sealed class StatusCommand : CliCommand
     /// </summary>
     private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(15);
 
+    /// <summary>Streams and schedules may not answer without a quorum, which is when the silos' table is needed.</summary>
+    private static readonly TimeSpan AttentionTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Refresh every second until Ctrl+C." };
 
-    public StatusCommand() : base("status", "Shows the resources and the silos of the cluster.") => Add(_watch);
+    public StatusCommand() : base("status", "Shows the resources and the silos, and what needs attention.") => Add(_watch);
 
     public override IReadOnlyList<string> Examples =>
         ["cluster status", "cluster status --watch", "cluster status --json | jq '.silos[].name'"];
@@ -30,7 +32,7 @@ internal sealed class StatusCommand : CliCommand
         await using var silos = new SiloReader(context);
         if (!context.Arguments.GetValue(_watch))
         {
-            Show(context, await ReadAsync(control, silos, cancellationToken));
+            Show(context, await ReadAsync(context, control, silos, cancellationToken));
             return ExitCode.Ok;
         }
 
@@ -53,7 +55,7 @@ internal sealed class StatusCommand : CliCommand
         if (context.Json || !context.Terminal.IsOutputInteractive)
         {
             do
-                Show(context, await ReadAsync(control, silos, cancellationToken), following: true);
+                Show(context, await ReadAsync(context, control, silos, cancellationToken), following: true);
             while (await timer.WaitForNextTickAsync(cancellationToken));
             return;
         }
@@ -61,12 +63,13 @@ internal sealed class StatusCommand : CliCommand
         await context.Terminal.LiveOutputConsole().Live(new Text("")).StartAsync(async live =>
         {
             do
-                live.UpdateTarget(new Cropped(Render(context, await ReadAsync(control, silos, cancellationToken))));
+                live.UpdateTarget(new Cropped(Render(context, await ReadAsync(context, control, silos, cancellationToken))));
             while (await timer.WaitForNextTickAsync(cancellationToken));
         });
     }
 
-    private static async Task<StatusDocument> ReadAsync(ControlClient? control, SiloReader silos, CancellationToken cancellationToken)
+    private static async Task<StatusDocument> ReadAsync(
+        CommandContext context, ControlClient? control, SiloReader silos, CancellationToken cancellationToken)
     {
         // Run both requests concurrently, because connecting the client is slow.
         var siloList = silos.ReadAsync(SiloTimeout, cancellationToken);
@@ -75,7 +78,12 @@ internal sealed class StatusCommand : CliCommand
         if (control is null && list is null)
             throw new CommandFailedException(ExitCode.NoCluster, $"Cannot reach the cluster specified by the environment: {error}.");
 
-        return new StatusDocument(control is null ? null : AppHostDocument.From(control.Info), resources, list, error);
+        var status = new StatusDocument(control is null ? null : AppHostDocument.From(control.Info), resources, list, error);
+        if (list is null)
+            return status with { AttentionError = error };
+
+        var (found, unread) = await silos.FindAttentionAsync(AttentionTimeout, cancellationToken);
+        return status with { Attention = [.. Attention.Of(list, context.Terminal.Time.GetUtcNow()), .. found], AttentionError = unread };
     }
 
     private static void Show(CommandContext context, StatusDocument status, bool following = false)
@@ -106,12 +114,14 @@ internal sealed class StatusCommand : CliCommand
         }
 
         rows.Add(status.Silos is { } silos ? SiloTable.Create(silos, now) : new Text($"Cannot query the silos: {status.SilosError}"));
-        string? ProblemOf(SiloInfo silo) => silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now);
-        if (status.Silos?.FirstOrDefault(silo => ProblemOf(silo) is not null) is { } stalled)
-        {
-            rows.Add(new Text(""));
-            rows.Add(new Text($"{stalled.Name} reports: {ProblemOf(stalled)}", new Style(Color.Red)));
-        }
+        if (status.Attention.Count > 0)
+            rows.Add(new Text("\nNeeds attention:"));
+
+        foreach (var (kind, name, problem) in status.Attention)
+            rows.Add(new Text(KeyText.Display($"{kind} {name}: {problem.ReplaceLineEndings(" ")}", 1000), new Style(Color.Red)));
+
+        if (status is { Silos: not null, AttentionError: { } unread })
+            rows.Add(new Text($"\n{unread}"));
 
         return new Rows(rows);
     }

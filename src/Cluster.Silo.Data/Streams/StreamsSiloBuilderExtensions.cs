@@ -51,6 +51,8 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<INamedTables>(provider => provider.GetRequiredService<ViewReader>());
         builder.Services.AddSingleton<IBuildUsers, StreamBuilds>();
         builder.Services.AddHostedService<StreamWatch>();
+        builder.Services.AddTransient<RetainedLog>();
+        builder.Services.AddLifecycleParticipant<StreamMetrics>();
         return builder.AddGrainService<StreamHost>();
     }
 }

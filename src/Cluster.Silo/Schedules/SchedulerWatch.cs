@@ -14,6 +14,7 @@ internal sealed partial class SchedulerWatch(
         services.AddSingleton<ScheduleStore>();
         services.AddSingleton<ScheduledWork>();
         services.AddLifecycleParticipant<SchedulerWatch>();
+        services.AddLifecycleParticipant<ScheduleMetrics>();
     }
 
     protected override async Task RunAsync(CancellationToken stopping)

@@ -142,6 +142,13 @@ public sealed record StreamStatus
     /// <summary>Gets a tag of the pipeline, whether it is stopped, and <see cref="HeldAt"/>, for <see cref="StreamJob.IfMatch"/>.</summary>
     [Id(44)]
     public string? ETag { get; init; }
+
+    /// <summary>
+    /// Gets how many bytes of log PostgreSQL keeps for the stream's replication slot, or for the largest of several. A stopped stream has
+    /// it too. Null if the stream has no slot, or the server has not answered for five minutes.
+    /// </summary>
+    [Id(50)]
+    public long? RetainedLogBytes { get; init; }
 }
 
 /// <summary>The role of an operator in a stream.</summary>

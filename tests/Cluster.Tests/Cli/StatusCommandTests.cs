@@ -1,5 +1,7 @@
 using Cluster.Cli;
+using Cluster.Cli.Resources;
 using Cluster.LocalHosting.Control;
+using Cluster.Streams;
 
 namespace Cluster.Tests.Cli;
 
@@ -40,6 +42,32 @@ public sealed class StatusCommandTests
         Assert.Contains(
             lines, line => line.StartsWith("silo-1") && line.Contains("Unhealthy") && line.Contains("membership store unreachable"));
         Assert.Contains(lines, line => line.Contains("no silo in this test"));
+    }
+
+    [Fact]
+    public void Attention_OfStreams_NamesOnlyWhatAPersonMustLookAt()
+    {
+        var copy = new TableCopy { Table = "parts", Source = "public.parts", State = TableCopyState.Following };
+        var well = new StreamStatus { Name = "shop", State = StreamState.Running, StartedAt = default, Copies = [copy] };
+        var stoppedCopy = copy with { State = TableCopyState.Stopped, Message = "Its key is gone." };
+
+        Assert.Empty(Attention.Of(well with { RetainedLogBytes = 1 << 20, Lag = TimeSpan.FromSeconds(30) }));
+        Assert.Empty(Attention.Of(well with { State = StreamState.Stopped }));
+        Names("stream shop: It is blocked. Bad row.", well with { Problem = "Bad row." });
+        Names("stream shop: It has failed. Bad code.", well with { State = StreamState.Failed, Problem = "Bad code." });
+        Names("stream shop: It is 10 min", well with { Lag = TimeSpan.FromMinutes(10) });
+        Names("stream shop: PostgreSQL keeps", well with { RetainedLogBytes = 2L << 30 });
+        Names("stream shop: PostgreSQL keeps", well with { State = StreamState.Stopped, RetainedLogBytes = 56 });
+        Names("stream shop: These copies wait", well with { Copies = [copy with { State = TableCopyState.Filling }] });
+        Names(
+            "copy parts: It does not follow public.parts in the stream shop. Its key is gone.",
+            well with { Copies = [stoppedCopy], Problem = "A copy has stopped.", IsProblemOfCopies = true });
+
+        static void Names(string start, StreamStatus stream)
+        {
+            var (kind, name, problem) = Assert.Single(Attention.Of(stream));
+            Assert.StartsWith(start, $"{kind} {name}: {problem}", StringComparison.Ordinal);
+        }
     }
 
     [Fact]

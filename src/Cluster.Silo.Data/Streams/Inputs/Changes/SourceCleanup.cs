@@ -15,6 +15,12 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
     private static readonly Type[] SlotSources = [typeof(PostgresChanges<>), typeof(PostgresTables), typeof(PostgresTables<>)];
 
+    public static bool HasSlot(StreamPiece source) =>
+        source.Title.Split(' ') is [_, nameof(PostgresChanges<>) or nameof(PostgresTables), ..];
+
+    /// <summary>The databases in which a stream may have slots.</summary>
+    public static IEnumerable<string> DatabasesOf(StreamPlan plan) => DatabasesOf(PipelinePlan.Read(plan.Pipeline).Root).Distinct();
+
     /// <summary>Cleans up after the sources that the next plan lacks. Logs and returns what an operator has to do, if anything.</summary>
     public async Task<string?> RunAsync(StreamPlan plan, StreamPlan? next, CancellationToken cancellationToken)
     {
@@ -27,7 +33,7 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
                 case [_, nameof(ViewChanges<>), ..]:
                     await new ViewJournal(services.Documents(plan.Name, cancellationToken), plan, source).DeleteAsync();
                     break;
-                case [_, nameof(PostgresChanges<>) or nameof(PostgresTables), ..]:
+                case var _ when HasSlot(source):
                     drops.Add(DropAsync(plan, ChangeSlot.NameOf(plan, source)));
                     break;
             }
@@ -45,7 +51,7 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
     {
         string? left = null;
         using var limit = new CancellationTokenSource(Limit, services.Time);
-        foreach (var database in DatabasesOf(PipelinePlan.Read(plan.Pipeline).Root).Distinct())
+        foreach (var database in DatabasesOf(plan))
         {
             try
             {
