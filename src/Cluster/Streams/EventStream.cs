@@ -60,9 +60,8 @@ public sealed partial class EventStream<T>
     }
 
     /// <summary>
-    /// Assigns event times, and treats an input as idle after it is silent for <paramref name="lateness"/> or one second, whichever is
-    /// longer. A producer that pauses for longer makes its events late, so prefer the overload that takes an <see cref="Idleness"/>. An
-    /// event that jumps a year into the future is set aside.
+    /// Assigns event times, with <see cref="Idleness.Never"/>: a pause never makes an event late, and a window stays open until every input
+    /// has a later event. An event that jumps a year into the future is set aside.
     /// </summary>
     /// <param name="selector">Returns the time of an event.</param>
     /// <param name="lateness">How far out of order an event may be and still be counted. The default is zero.</param>

@@ -45,9 +45,21 @@ public sealed class IdlenessTests
     }
 
     [Fact]
-    public void Producer_ThatStallsWithoutARule_HasItsLossCountedAsByIdleness()
+    public void Producer_ThatStallsWithoutARule_LosesNothing()
     {
-        var stream = Counting(_events.Add(_first).WithTime(time => time, Five));
+        var stream = Counting(_events.Add(_first).WithTime(time => time));
+
+        Stall(stream);
+        Assert.Contains("has been silent for 24 s", stream.Report.Silence, StringComparison.Ordinal);
+        Resume(stream);
+
+        Assert.Equal((26, 0), (Counted, stream.Record.Late));
+    }
+
+    [Fact]
+    public void Producer_ThatStallsForLongerThanItsIdleness_HasItsLossCountedAsByIdleness()
+    {
+        var stream = Counting(_events.Add(_first).WithTime(time => time, Five, Idleness.After(Five)));
 
         Stall(stream);
         Resume(stream);
@@ -60,7 +72,7 @@ public sealed class IdlenessTests
     [Fact]
     public void Source_ThatWaits_IsNotIdleAndSaysSo()
     {
-        var stream = Counting(_events.Add(_first).WithTime(time => time, Five));
+        var stream = Counting(_events.Add(_first).WithTime(time => time, Five, Idleness.After(Five)));
 
         Stall(stream, waits: true);
         Assert.Equal(("The source waits.", 24), (stream.Report.Problem, new TimeSpan(stream.Report.Reading.Lag).TotalSeconds));
@@ -103,9 +115,11 @@ public sealed class IdlenessTests
     [Fact]
     public void Branches_WithTimesADayApart_KeepTheirOwnThroughIdlenessAndARestart()
     {
-        var times = _events.Add(_first);
+        var (times, idleness) = (_events.Add(_first), Idleness.After(TimeSpan.FromSeconds(1)));
         var stream = new SteppedStream(
-            _events, Output(Count(times.WithTime(time => time))), Output(Count(times.WithTime(time => time.AddDays(1)))));
+            _events,
+            Output(Count(times.WithTime(time => time, default, idleness))),
+            Output(Count(times.WithTime(time => time.AddDays(1), default, idleness))));
         for (var minute = 0; minute < 10; minute++)
         {
             _first.Add(Noon.AddMinutes(minute));

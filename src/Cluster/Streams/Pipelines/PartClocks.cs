@@ -72,7 +72,7 @@ internal sealed class PartClocks
 
     /// <summary>The earliest of the clocks that have held event time through a notable silence, and the length of that silence.</summary>
     public (long Time, long Ticks)? HoldingSilence() => Own.Min(clock =>
-        _timelines.SettingsOf(clock).Idle is not null && !IsIdle(clock) && SilenceOf(clock) is > NotableSilence and var ticks
+        !IsIdle(clock) && SilenceOf(clock) is > NotableSilence and var ticks
             ? (Times[clock], ticks)
             : default((long, long)?));
 

@@ -27,7 +27,7 @@ internal sealed record TimeSettings(long Lateness, long? Idle = null, long Ahead
     public string Write() => Idle is null ? Lateness.ToString(CultureInfo.InvariantCulture) : JsonSerializer.Serialize(this);
 
     /// <summary>The length of silence after which an input is idle.</summary>
-    public long IdleTimeout() => Idle ?? Math.Max(Lateness, TimeSpan.TicksPerSecond);
+    public long IdleTimeout() => Idle ?? Idleness.Never.Ticks;
 }
 
 /// <inheritdoc cref="ITimeNode"/>
