@@ -67,6 +67,15 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         return null;
     }
 
+    /// <summary>Restarts with the pieces that an earlier release would have stored for a pipeline.</summary>
+    public void ChangePieces(Func<StreamPiece, StreamPiece> change, params Node[] outputs)
+    {
+        var plan = ClusterStreams.PlanOf("stepped", outputs, out var assemblies);
+        _plan = plan with { Pieces = [.. plan.Pieces.Select(change)] };
+        _code = StreamCode.Read(PipelinePlan.Read(_plan.Pipeline), assemblies, _plan);
+        Restart();
+    }
+
     /// <summary>Runs epochs. Before each one, advances the clock and reads all parts.</summary>
     public void Run(int epochs = 3, double seconds = 1) => Task.Run(async () =>
     {

@@ -35,8 +35,11 @@ internal sealed class StreamCode
 
         StateSlots = [.. slots?.Of(PieceKind.State).Select(piece => piece.Slot) ?? Enumerable.Range(0, _gatherings.Count)];
         SinkSlots = [.. slots?.Of(PieceKind.Sink).Select(piece => piece.Slot) ?? Enumerable.Range(0, Outputs.Count)];
+        foreach (var node in _gatherings.Cast<Node>())
+            node.Parts.IgnoresKinds = TimeKeys.AreIn(node.KeyType);
+
         foreach (var (node, piece) in _gatherings.Cast<Node>().Zip(slots?.Of(PieceKind.State) ?? []))
-            node.Parts.Layouts = StoredTypes.LayoutsOf(piece);
+            (node.Parts.Layouts, node.Parts.IgnoresKinds) = (StoredTypes.LayoutsOf(piece), piece.IgnoresKinds);
 
         Timelines = new Timelines(this, _nodes);
     }

@@ -82,6 +82,7 @@ internal static class StreamPieces
             Shapes = StoredTypes.Write([.. form.OfType<StoredType>(), .. OtherTypes(code, task)]),
             Frame = Hash([.. form.Select(part => part is StoredType stored ? stored.Role + stored.Suffix : part as string)]),
             KeyCode = Hash([.. form.OfType<Delegate>().Select(TextOf)]),
+            IgnoresKinds = node.Parts.IgnoresKinds,
         };
     }
 

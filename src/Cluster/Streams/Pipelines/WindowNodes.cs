@@ -146,10 +146,14 @@ internal sealed class WindowDistinctNode<T>(NodeParts parts) : GatheringNode<T>(
 
     public override bool Sums => false;
 
+    public override Type KeyType => typeof(T);
+
     public override void Feed(Flow flow, MapOutput output) =>
         _any.Feed(flow, ((StreamFlow)flow).Code.Timelines.KeepsTime(this) ? new Dating((StreamFlow)flow, output) : output);
 
-    public override PairReceiver Drain(Flow flow, Receiver<T> next) => new Dated((StreamFlow)flow, _any.Drain(flow, next));
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => Merged(new Dated((StreamFlow)flow, _any.DrainEach(flow, next)));
+
+    public override int PlaceLength(ReadOnlySpan<byte> key) => _any.PlaceLength(key);
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => Math.Min(left, right);
 

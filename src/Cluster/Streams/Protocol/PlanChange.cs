@@ -78,6 +78,7 @@ internal sealed class PlanChange
             ? piece with
             {
                 Slot = old.Slot,
+                IgnoresKinds = old.IgnoresKinds,
                 Layouts = piece.Kind == PieceKind.State ? StoredTypes.CarriedLayouts(old, piece) : null,
                 EarlierShapes = piece.Kind == PieceKind.Source && !StoredTypes.AreSame(old, piece)
                     ? $"{old.EarlierShapes}{old.Shapes}\n"

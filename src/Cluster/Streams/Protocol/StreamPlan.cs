@@ -115,4 +115,8 @@ internal sealed record StreamPiece(
     /// <summary>For an operator, the layouts of its state if they are those of an earlier build. See <see cref="StoredTypes"/>.</summary>
     [Id(12)]
     public string? Layouts { get; init; }
+
+    /// <summary>For an operator, whether its keys have times that are compared without their kinds. Those of 0.5.0 include them.</summary>
+    [Id(13)]
+    public bool IgnoresKinds { get; init; }
 }

@@ -15,7 +15,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>The user's assemblies that the plan needs, that of its first function first.</summary>
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
 
-    /// <summary>Whether the plan compares times without their kinds. Streams do not, because their stored keys include the kind.</summary>
+    /// <summary>Whether the plan compares times without their kinds. A stream's pieces record that instead.</summary>
     public bool IgnoresKinds { get; init; }
 
     /// <exception cref="ArgumentException">A function changes a variable, or captures a value that cannot be sent.</exception>

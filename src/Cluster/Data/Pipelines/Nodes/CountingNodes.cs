@@ -59,7 +59,10 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyVal
 /// <summary><see cref="Dataset{T}.Distinct"/>.</summary>
 internal sealed class DistinctNode<T>(NodeParts parts) : ItemKeyNode<T, T>(parts)
 {
-    public override PairReceiver Drain(Flow flow, Receiver<T> next) => Merged(new Single(flow, Keys(flow), next));
+    public override PairReceiver Drain(Flow flow, Receiver<T> next) => Merged(DrainEach(flow, next));
+
+    /// <summary>Converts each pair to an item, without merging those that differ only in the kinds of their times.</summary>
+    public PairReceiver DrainEach(Flow flow, Receiver<T> next) => new Single(flow, Keys(flow), next);
 
     private sealed class Single(Flow flow, Codec<T> keys, Receiver<T> next) : PairReceiver
     {
@@ -88,10 +91,9 @@ internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => Parts.IgnoresKinds ? key.Length / 2 : key.Length;
 
-    protected Codec<T> Keys(Flow flow) =>
-        Parts.IgnoresKinds ? new TimeKeys.Halves<T>(flow) : flow.Keys.GetWhole<T>(Parts.LayoutOf(StoredType.Key));
-
-    protected PairReceiver Merged(PairReceiver keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(keys) : keys;
+    protected Codec<T> Keys(Flow flow) => Parts.IgnoresKinds
+        ? new TimeKeys.Halves<T>(flow, Parts.LayoutOf(StoredType.Key))
+        : flow.Keys.GetWhole<T>(Parts.LayoutOf(StoredType.Key));
 
     private class OfItems(Codec<T> keys, MapOutput output) : PairEmitter<T>(output)
     {

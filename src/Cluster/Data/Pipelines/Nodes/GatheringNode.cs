@@ -54,6 +54,9 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
     public sealed override void Connect(Flow flow, Receiver<T> next) =>
         throw new InvalidOperationException("A flow connects a gathering node by its pairs.");
 
+    /// <summary>Merges the pairs whose <see cref="TimeKeys.Halves{T}"/> differ only in the kinds of their times.</summary>
+    protected PairReceiver Merged(PairReceiver keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(this, keys) : keys;
+
     /// <summary>The codec whose bytes decide the order and the equality of this node's keys.</summary>
     protected Codec<TKey> Compared<TKey>(Flow flow) =>
         (Parts.IgnoresKinds ? flow.KeysWithoutKinds : flow.Keys).Get<TKey>(Parts.LayoutOf(StoredType.Key));

@@ -27,7 +27,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
         flow.Connect(
             Input<T>(),
             new Grouping(
-                flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? flow.Keys.Get<TKey>() : null,
+                flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? WithKinds(flow) : null,
                 (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1], FollowsSort ? new(output) : null));
     }
 
@@ -40,8 +40,10 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^ItemAggregates<T>.TailBytes..]);
 
-    public override PairReceiver Drain(Flow flow, Receiver<TResult> next) => new Grouped(
-        flow, Hashes(flow), flow.Keys.Get<TKey>(Parts.LayoutOf(StoredType.Key)), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+    public override PairReceiver Drain(Flow flow, Receiver<TResult> next) =>
+        new Grouped(flow, Hashes(flow), WithKinds(flow), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+
+    private Codec<TKey> WithKinds(Flow flow) => flow.Keys.Get<TKey>(Parts.LayoutOf(StoredType.Key));
 
     private CallHashes Hashes(Flow flow) => new(Written ?? Parts.Functions[1], flow);
 
@@ -138,8 +140,9 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
             if ((AggregateKind)key[^1] == AggregateKind.Key)
             {
+                // A stream may have retracted all items with these kinds.
                 _reader.Load(key[length..]);
-                _key = keys.Read(_reader);
+                _key = value == 0 ? _key : keys.Read(_reader);
                 return;
             }
 

@@ -9,8 +9,8 @@ namespace Cluster.Data.Pipelines;
 /// <param name="Settings">The operator's serialized settings, or null.</param>
 internal sealed record NodeParts(IReadOnlyList<Node> Inputs, IReadOnlyList<Delegate> Functions, string? Settings = null)
 {
-    /// <inheritdoc cref="PlanNode.IgnoresKinds"/>
-    public bool IgnoresKinds { get; init; }
+    /// <summary>See <see cref="PlanNode.IgnoresKinds"/>. A stream sets it when it is loaded, to match the stored keys.</summary>
+    public bool IgnoresKinds { get; set; }
 
     /// <inheritdoc cref="PlanNode.StateName"/>
     public string? StateName { get; init; }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Cluster.Shapes;
 
 namespace Cluster.Data.Pipelines;
 
@@ -13,10 +14,10 @@ internal static class TimeKeys
             .Select(field => field.FieldType).Append(type.BaseType).Any(part => AreIn(part, seen)));
 
     /// <summary>Writes a key in two halves of equal length: without its kinds, and with them.</summary>
-    internal sealed class Halves<T>(Flow flow) : Codec<T>
+    internal sealed class Halves<T>(Flow flow, TypeShape? layout) : Codec<T>
     {
-        private readonly Codec<T> _compared = flow.KeysWithoutKinds.Get<T>();
-        private readonly Codec<T> _kept = flow.Keys.Get<T>();
+        private readonly Codec<T> _compared = flow.KeysWithoutKinds.Get<T>(layout);
+        private readonly Codec<T> _kept = flow.Keys.Get<T>(layout);
 
         public override void Write(RowWriter to, T value)
         {
@@ -31,20 +32,24 @@ internal static class TimeKeys
         }
     }
 
-    /// <summary>Sums the counts of keys with equal first <see cref="Halves{T}"/>, and keeps the last key.</summary>
-    internal sealed class Merging(PairReceiver next) : PairReceiver
+    /// <summary>Folds the values of keys with equal first <see cref="Halves{T}"/>, and keeps the last key.</summary>
+    internal sealed class Merging(IGatheringNode node, PairReceiver next) : PairReceiver
     {
         private readonly RowWriter _key = new();
-        private long _count;
+        private long? _value;
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
+            // A stream may have retracted all items with these kinds.
+            if (value == 0)
+                return;
+
             if (!key[..(key.Length / 2)].SequenceEqual(_key.Written[..(_key.Length / 2)]))
                 Flush();
 
             _key.Length = 0;
             _key.Write(key);
-            _count += value;
+            _value = _value is { } before ? node.Fold(key, before, value) : value;
         }
 
         public override void Complete()
@@ -55,10 +60,10 @@ internal static class TimeKeys
 
         private void Flush()
         {
-            if (_count > 0)
-                next.Take(_key.Written, _count);
+            if (_value is { } value)
+                next.Take(_key.Written, value);
 
-            _count = 0;
+            _value = null;
         }
     }
 }

@@ -17,7 +17,9 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 
     // A top, or a running group with aggregates, has several pairs, which form a linked list. The group stores its last pair's index plus
     // one, and each pair links to the previous one in the same way.
-    private PairTable? _groups = node is ITopNode || (window is { IsForever: true, Use: PairUse.Results } && !node.Sums) ? new() : null;
+    private PairTable? _groups = node is ITopNode || (window is { IsForever: true, Use: PairUse.Results } && HasGroups(node))
+        ? new()
+        : null;
     private List<int> _earlier = [];
     private UndoLog _open = new();
     private UndoLog _sealed = new();
@@ -214,6 +216,9 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 
         bool Existed(int index) => index < count && values[index] is not null;
     }
+
+    /// <summary>Whether a key can have several pairs: its aggregates, or a count for each kind of its times.</summary>
+    private static bool HasGroups(IGatheringNode node) => !node.Sums || ((Node)node).Parts.IgnoresKinds;
 
     private bool Has(int index) => (_pairs.StampOf(index) & Removed) == 0;
 
