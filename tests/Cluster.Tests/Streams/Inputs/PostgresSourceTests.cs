@@ -140,6 +140,46 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal(Enumerable.Range(0, 200), read.Concat(await ReadAsync(reader)).Order());
     }
 
+    [LongTheory]
+    [InlineData(Serial)]
+    [InlineData(Identity)]
+    [InlineData("CREATE TABLE t (id serial, n int);")]
+    public async Task Rows_WhoseKeysWereAllocatedAhead_AreEachReadOnce(string table)
+    {
+        await ExecuteAsync(table + "SELECT setval('t_id_seq', 20); INSERT INTO t VALUES (5, 5), (11, 11)");
+        var reader = await OpenAsync<Row>();
+        Assert.Equal([5, 11], await ReadAsync(reader));
+
+        await ExecuteAsync("INSERT INTO t SELECT k, k FROM unnest('{1,4,6,8,10,12}'::int[]) k; UPDATE t SET n = 0 WHERE id = 5");
+        reader = await OpenAsync<Row>(reader.Position);
+        Assert.Equal([1, 4, 6, 8, 10, 12], await ReadAsync(reader));
+
+        await ExecuteAsync("INSERT INTO t VALUES (7, NULL), (9, 9)");
+        reader = await OpenAsync<Row>(reader.Position);
+        Assert.Empty(await ReadAsync(reader));
+        Assert.Equal("""{"id":7,"n":null}""", reader.Bad?.Event);
+        reader.PassBad();
+        Assert.Equal([9], await ReadAsync(reader));
+        Assert.Empty(await ReadAsync(await OpenAsync<Row>(reader.Position)));
+    }
+
+    [LongFact]
+    public async Task Rows_WithEqualKeysInAGap_AreEachReadOnceThroughRestarts()
+    {
+        await ExecuteAsync("CREATE TABLE t (id serial, n int); CREATE INDEX ON t (id); SELECT setval('t_id_seq', 9);" + Four);
+        var (reader, events) = (await OpenAsync<Row>(), new List<Row>());
+        await ReadAsync(reader);
+
+        await ExecuteAsync("INSERT INTO t VALUES (2, 1), (2, 2), (2, 3), (3, 5)");
+        for (var i = 0; i < 6; i++)
+        {
+            reader = await OpenAsync<Row>(reader.Position);
+            await reader.ReadAsync(events, 1, Ended);
+        }
+
+        Assert.Equal([1, 2, 3, 5], events.Select(row => row.N));
+    }
+
     [LongFact]
     public async Task Rows_WithEqualKeys_AreEachReadOnceThroughRestarts()
     {

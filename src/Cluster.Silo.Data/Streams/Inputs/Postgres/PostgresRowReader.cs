@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
-/// <summary>Reads a table's rows up to a key below which no new row can appear.</summary>
+/// <summary>Reads a table's rows up to a key that no open insert is below, and the rows that appear in its gaps later.</summary>
 internal sealed class PostgresRowReader<T>(
     Func<CancellationToken, Task<NpgsqlConnection>> connect,
     PostgresTable table,
@@ -25,13 +25,14 @@ internal sealed class PostgresRowReader<T>(
     private readonly RowHorizon _horizon = new(table.Quoted, time);
     private readonly string _key = $"t.{key.Quoted}";
     private readonly List<long> _keys = [];
-    private RowPosition _at = position;
-    private RowPosition _pastBad;
+    private readonly KeyGaps _gaps = new(position.Gaps);
+    private RowPosition _at = position with { Gaps = null };
+    private Action? _passBad;
     private TableMark _seen;
     private long? _waitingSince;
     private long? _lastRows;
 
-    public string Position => _at.Write();
+    public string Position => (_at with { Gaps = _gaps.ToArray() }).Write();
 
     public string Title => table.Quoted;
 
@@ -41,7 +42,11 @@ internal sealed class PostgresRowReader<T>(
 
     private string Unread => $"FROM {table.Quoted} t WHERE {_key} {(_at.Taken > 0 ? ">=" : ">")} $1";
 
-    public void PassBad() => (_at, Bad) = (_pastBad, null);
+    public void PassBad()
+    {
+        _passBad!();
+        Bad = null;
+    }
 
     public string PlaceOf(int index) => Place(_keys[index]);
 
@@ -82,6 +87,15 @@ internal sealed class PostgresRowReader<T>(
         if (await RewindAsync(connection, state, cancellationToken))
             return true;
 
+        var order = state.IsUnique ? _key : $"{_key}, t.tableoid, t.ctid";
+        if (!_gaps.IsEmpty)
+        {
+            var bad = await SelectGapsAsync(connection, order, state.IsIndexed, events, limit, cancellationToken);
+            Bad = await DescribeAsync(connection, order, bad, cancellationToken);
+            if (Bad is not null || _keys.Count == limit)
+                return true;
+        }
+
         if (!IsUnread(_horizon.Key))
         {
             // Reading a key that the sequence has yet to reach would pass over all rows that it numbers until then.
@@ -103,16 +117,20 @@ internal sealed class PostgresRowReader<T>(
         }
 
         _lastRows = time.GetTimestamp();
-        var order = state.IsUnique ? _key : $"{_key}, t.tableoid, t.ctid";
-        if (await SelectAsync(connection, order, state.Mark, events, limit, cancellationToken) is { } error)
-        {
-            var findRow = $"SELECT to_json(r.*)::text FROM (SELECT {maker.Named(key)} FROM {table.Quoted} t "
-                + $"WHERE {_key} = $1 ORDER BY {order} OFFSET $2 LIMIT 1) r";
-            var row = await connection.FindAsync(findRow, [_pastBad.Key, _at.Key == _pastBad.Key ? _at.Taken : 0], cancellationToken);
-            Bad = new(row as string ?? "", Place(_pastBad.Key), $"The row does not fit {typeof(T).Name}: {error}");
-        }
-
+        var unfit = await SelectAsync(connection, order, state, events, limit, cancellationToken);
+        Bad = await DescribeAsync(connection, order, unfit, cancellationToken);
         return true;
+    }
+
+    private async Task<DeadLetter?> DescribeAsync(NpgsqlConnection connection, string order, BadRow? bad, CancellationToken stop)
+    {
+        if (bad is null)
+            return null;
+
+        var findRow = $"SELECT to_json(r.*)::text FROM (SELECT {maker.Named(key)} FROM {table.Quoted} t "
+            + $"WHERE {_key} = $1 ORDER BY {order} OFFSET $2 LIMIT 1) r";
+        var row = await connection.FindAsync(findRow, [bad.Key, bad.Taken], stop);
+        return new(row as string ?? "", Place(bad.Key), $"The row does not fit {typeof(T).Name}: {bad.Error}");
     }
 
     /// <summary>Follows the table when its keys were set back. Returns whether this read has to end here.</summary>
@@ -137,7 +155,7 @@ internal sealed class PostgresRowReader<T>(
             // Without its hashes the mark fits no table, so the doubt stays when the sequence passes the position again.
             // A stream does not take the position of a read that it stops at, so only the next read reports the doubt.
             var before = _at;
-            (_at, _pastBad) = (_at with { Mark = new(0, 0, 0, _at.Mark?.Writer ?? 0) }, next);
+            (_at, _passBad) = (_at with { Mark = new(0, 0, 0, _at.Mark?.Writer ?? 0) }, () => MoveBack(next));
             Bad = _at != before ? null : new("", $"{table.Quoted}, {key.Name} up to {_at.Key}",
                 "The table or its sequence was reset, restored or altered, and rows with these keys were written since they were read. "
                 + $"If they are the old rows, skip them. If they are new, give them keys above {_at.Key}.");
@@ -145,13 +163,57 @@ internal sealed class PostgresRowReader<T>(
         }
 
         logger.KeysBeginAgain(table.Quoted, _at.Key);
-        _at = next;
+        MoveBack(next);
         return true;
     }
 
-    /// <summary>Reads up to the horizon. Returns the error of the row that does not fit, if it stops at one.</summary>
-    private async Task<string?> SelectAsync(
-        NpgsqlConnection connection, string order, TableMark now, ICollection<T> events, int limit, CancellationToken cancellationToken)
+    private void MoveBack(RowPosition to)
+    {
+        _at = to;
+        _gaps.KeepUpTo(to.Key);
+    }
+
+    /// <summary>Reads the rows that have appeared in the gaps. Returns the row that does not fit, if it stops at one.</summary>
+    private async Task<BadRow?> SelectGapsAsync(
+        NpgsqlConnection connection, string order, bool isIndexed, ICollection<T> events, int limit, CancellationToken cancellationToken)
+    {
+        // The inner array makes the planner probe the index for each gap, instead of scanning the table in the order of its keys.
+        var isInGap = isIndexed
+            ? $"{_key} = ANY (ARRAY(SELECT unnest(ARRAY(SELECT {_key} FROM {table.Quoted} t "
+                + $"WHERE {_key} > ($1)[i] AND {_key} <= ($1)[i + 1] ORDER BY 1 LIMIT $2)) FROM generate_series(1, cardinality($1), 2) i))"
+            : $"width_bucket({_key}::bigint - 1, $1) % 2 = 1";
+        await using var select = connection.Command(
+            $"SELECT {maker.Selected}, {_key}::bigint, t.xmin FROM {table.Quoted} t WHERE {isInGap} ORDER BY {order} LIMIT $2",
+            _gaps.Bounds, limit + 1L + _gaps.Taken);
+        await using var rows = await select.ExecuteReaderAsync(cancellationToken);
+        for (var (hasRow, number) = (await rows.ReadAsync(cancellationToken), 0); hasRow && _keys.Count < limit;)
+        {
+            var at = KeyOf(rows);
+            var isUnread = number >= _gaps.TakenOf(at);
+            var error = isUnread ? maker.TryAdd(rows, events) : null;
+            hasRow = await rows.ReadAsync(cancellationToken);
+            var hasTwin = hasRow && KeyOf(rows) == at;
+            if (error is not null)
+            {
+                _passBad = () => _gaps.Take(at, hasTwin);
+                return new(at, number, error);
+            }
+
+            if (isUnread)
+            {
+                _keys.Add(at);
+                _gaps.Take(at, hasTwin);
+            }
+
+            number = hasTwin ? number + 1 : 0;
+        }
+
+        return null;
+    }
+
+    /// <summary>Reads up to the horizon. Returns the row that does not fit, if it stops at one.</summary>
+    private async Task<BadRow?> SelectAsync(
+        NpgsqlConnection connection, string order, TableState now, ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
         // One row more shows whether the last key has further rows.
         await using var select = connection.Command(
@@ -159,35 +221,48 @@ internal sealed class PostgresRowReader<T>(
             _at.Key, _horizon.Key, limit + 1L + _at.Taken);
         await using var rows = await select.ExecuteReaderAsync(cancellationToken);
         var hasRow = await rows.ReadAsync(cancellationToken);
-        for (var taken = 0; taken < _at.Taken && hasRow && KeyOfRow() == _at.Key; taken++)
+        for (var taken = 0; taken < _at.Taken && hasRow && KeyOf(rows) == _at.Key; taken++)
             hasRow = await rows.ReadAsync(cancellationToken);
 
         while (hasRow && _keys.Count < limit)
         {
-            var (at, mark) = (KeyOfRow(), now with { Writer = rows.GetFieldValue<uint>(rows.FieldCount - 1) });
+            var (at, mark) = (KeyOf(rows), now.Mark with { Writer = rows.GetFieldValue<uint>(rows.FieldCount - 1) });
             var error = maker.TryAdd(rows, events);
             hasRow = await rows.ReadAsync(cancellationToken);
             var takenBefore = at == _at.Key ? _at.Taken : 0;
-            var next = new RowPosition(at, hasRow && KeyOfRow() == at ? takenBefore + 1 : 0, mark);
+            var next = new RowPosition(at, hasRow && KeyOf(rows) == at ? takenBefore + 1 : 0, mark);
             if (error is not null)
             {
-                _pastBad = next;
-                return error;
+                _passBad = () => Advance(next, at - 1);
+                return new(at, takenBefore, error);
             }
 
             _keys.Add(at);
-            _at = next;
+            Advance(next, at - 1);
         }
 
-        _at = hasRow ? _at : _at with { Key = _horizon.Key, Taken = 0 };
+        if (!hasRow)
+            Advance(_at with { Key = _horizon.Key, Taken = 0 }, _horizon.Key);
+
         return null;
 
-        long KeyOfRow() => rows.GetInt64(rows.FieldCount - 2);
+        void Advance(RowPosition to, long lastMissing)
+        {
+            if (!now.IsGenerated)
+                _gaps.Add(_at.Key, lastMissing);
+
+            _at = to;
+        }
     }
+
+    private static long KeyOf(NpgsqlDataReader row) => row.GetInt64(row.FieldCount - 2);
 
     private bool IsUnread(long? at) => at > _at.Key || (at == _at.Key && _at.Taken > 0);
 
     private string Place(long at) => $"{table.Quoted}, {key.Name} {at}";
+
+    /// <summary>A row that does not fit, with the number of rows of its key before it.</summary>
+    private sealed record BadRow(long Key, int Taken, string Error);
 }
 
 internal static partial class PostgresLog

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Cluster.Silo.Migrations;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
@@ -17,6 +18,10 @@ internal readonly record struct TableMark(int Shape, int Files, int Sequence, ui
 internal readonly record struct RowPosition(long Key, int Taken = 0, TableMark? Mark = null)
 {
     public static RowPosition Start { get; } = new(long.MinValue);
+
+    /// <summary>The stored <see cref="KeyGaps"/>, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long[]? Gaps { get; init; }
 
     public static RowPosition Parse(string text) => JsonSerializer.Deserialize<RowPosition>(RowPositionMigration.Apply(text));
 

@@ -10,6 +10,12 @@ namespace Cluster.Silo.Streams.Inputs.Postgres;
 /// <param name="Mark">The table's mark, without a writer.</param>
 internal sealed record TableState(long[] Relations, bool IsUnique, string? Sequence, long? LastKey, TableMark Mark)
 {
+    /// <summary>Whether only an insert itself can take a key, as with <c>GENERATED ALWAYS</c>.</summary>
+    public bool IsGenerated { get; private init; }
+
+    /// <summary>Whether an index begins with the key.</summary>
+    public bool IsIndexed { get; private init; }
+
     /// <summary>A column uses the sequence that its default names, or else the one that it owns.</summary>
     private const string Find = """
         WITH RECURSIVE
@@ -17,7 +23,7 @@ internal sealed record TableState(long[] Relations, bool IsUnique, string? Seque
           above(id) AS (SELECT $1::regclass::oid UNION SELECT inhparent FROM pg_inherits JOIN above ON inhrelid = id),
           tables AS (SELECT oid, relkind, relfilenode FROM pg_class WHERE oid = ANY (ARRAY(TABLE below))),
           keys AS (
-            SELECT attrelid, attnum, attnotnull FROM pg_attribute
+            SELECT attrelid, attnum, attnotnull, attidentity FROM pg_attribute
             WHERE attname = $2::name AND attrelid = ANY (ARRAY(TABLE below UNION SELECT relid FROM pg_partition_ancestors($1::regclass)))),
           uses(id, is_plain, is_used) AS (
             SELECT refobjid, pg_get_expr(adbin, adrelid) LIKE 'nextval(%::regclass)', true
@@ -38,6 +44,10 @@ internal sealed record TableState(long[] Relations, bool IsUnique, string? Seque
           (t.relkind = 'p' OR (SELECT count(*) FROM tables) = 1) AND EXISTS (
             SELECT FROM pg_index JOIN keys ON (attrelid, attnum) = (indrelid, indkey[0])
             WHERE indrelid = t.oid AND indisunique AND indisvalid AND indnkeyatts = 1 AND indpred IS NULL) AS is_unique,
+          (SELECT attidentity = 'a' FROM keys WHERE attrelid = t.oid) IS TRUE AS is_generated,
+          EXISTS (
+            SELECT FROM pg_index JOIN keys ON (attrelid, attnum) = (indrelid, indkey[0])
+            WHERE indrelid = t.oid AND indisvalid AND indpred IS NULL) AS is_indexed,
           ARRAY(SELECT id::bigint FROM below UNION SELECT id::bigint FROM above) AS relations,
           seqrelid::regclass::text AS sequence,
           CASE WHEN is_plain AND has_sequence_privilege(seqrelid, 'SELECT, USAGE') THEN pg_sequence_last_value(seqrelid) END AS last_key,
@@ -61,7 +71,11 @@ internal sealed record TableState(long[] Relations, bool IsUnique, string? Seque
             await found.ReadAsync(cancellationToken);
             var mark = new TableMark((int)found["shape"], (int)found["files"], (int)found["sequence_file"]);
             state = new(
-                (long[])found["relations"], (bool)found["is_unique"], found["sequence"] as string, found["last_key"] as long?, mark);
+                (long[])found["relations"], (bool)found["is_unique"], found["sequence"] as string, found["last_key"] as long?, mark)
+            {
+                IsGenerated = (bool)found["is_generated"],
+                IsIndexed = (bool)found["is_indexed"],
+            };
             isNullable = (bool)found["is_nullable"];
             if (state.FaultOf(found, table.Quoted, key.Name) is { } fault)
                 throw new ClusterException(fault);
