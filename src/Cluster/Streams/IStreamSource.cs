@@ -12,6 +12,13 @@ internal interface IStreamSource<T>
     /// </summary>
     ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
+    /// <summary>Returns the new parts that must wait, because they may repeat the events of other parts.</summary>
+    /// <param name="parts">The parts without a position.</param>
+    /// <param name="positions">The committed positions of the others.</param>
+    /// <param name="cancellationToken">Stops the search.</param>
+    IEnumerable<string> FindWithheld(
+        IEnumerable<string> parts, IEnumerable<(string Part, string Position)> positions, CancellationToken cancellationToken) => [];
+
     /// <summary>Whether the source is a path that matches no file, not even an empty one.</summary>
     ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => new(false);
 

@@ -149,13 +149,23 @@ internal sealed class StreamSilos(
         await (_hasShortEpochs ? Task.CompletedTask : _deleting);
     }
 
-    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => RepeatAsync(async () =>
+    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => RepeatAsync<IReadOnlyList<AssignedPart>>(async () =>
     {
         var parts = await EventInput.FindPartsAsync(_inputs, stopping);
         foreach (var part in parts.Where(part => Record.Parts.ContainsKey(part.Key)))
             await _inputs[part.Source].ForgetAsync(part.Name, Record.Parts[part.Key].Position, stopping);
 
-        return parts;
+        var withheld = parts.Where(part => !Record.Parts.ContainsKey(part.Key)).GroupBy(part => part.Source, part => part.Name).SelectMany(
+            added => _inputs[added.Key]
+                .FindWithheld(added, PositionsOf(added.Key), stopping)
+                .Select(name => new AssignedPart(added.Key, name, null)));
+        return [.. parts.Except(withheld)];
+
+        IEnumerable<(string, string)> PositionsOf(int source) =>
+            from stored in Record.Parts
+            let part = AssignedPart.Of(stored.Key)
+            where part.Source == source
+            select (part.Name, stored.Value.Position);
     });
 
     public Task<SinkEpochs> LastPublishedAsync() => RepeatAsync(async () =>

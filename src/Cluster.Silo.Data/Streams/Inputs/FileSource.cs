@@ -43,10 +43,31 @@ internal abstract class FileSource<T>(
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         new([.. _files.Find(refresh: true, cancellationToken).Select(part => part.Key).OfType<string>()]);
 
+    /// <summary>A file that is saved again with another first record is a new part. It waits while its old part reports the gap.</summary>
+    public IEnumerable<string> FindWithheld(
+        IEnumerable<string> parts, IEnumerable<(string Part, string Position)> positions, CancellationToken cancellationToken)
+    {
+        var found = _files.Find(refresh: false, cancellationToken);
+        var added = parts.SelectMany(part => found[part], (part, file) => (part, file.Path)).ToLookup(file => file.Path, file => file.part);
+        var withheld = new List<string>();
+        foreach (var (part, position) in positions.Where(known => FilesPosition.Parse(known.Position).Files.Any(IsReplaced)))
+        {
+            using var reader = Open(part, position, cancellationToken);
+            withheld.AddRange(reader.GapPaths.SelectMany(gap => added[gap]));
+        }
+
+        return withheld;
+
+        bool IsReplaced(FileProgress file) => !file.HasLeft && added.Contains(file.Path);
+    }
+
     public ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) =>
         new(_files.Find(refresh: true, cancellationToken).Count == 0);
 
-    public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
+    public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
+        new(Open(part, position, cancellationToken));
+
+    private FilesReader<T> Open(string part, string? position, CancellationToken cancellationToken)
     {
         var reader = new FilesReader<T>(
             _files,
@@ -57,7 +78,7 @@ internal abstract class FileSource<T>(
         // The silo that found a new part may have listed the files later than this one.
         reader.UpdateTrackedFiles(
             refresh: position is null && !_files.Find(refresh: false, cancellationToken).Contains(part), cancellationToken);
-        return ValueTask.FromResult<IStreamReader<T>>(reader);
+        return reader;
     }
 }
 

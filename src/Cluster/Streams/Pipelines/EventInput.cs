@@ -7,6 +7,10 @@ internal abstract class EventInput
 {
     public abstract ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="IStreamSource{T}.FindWithheld"/>
+    public abstract IEnumerable<string> FindWithheld(
+        IEnumerable<string> parts, IEnumerable<(string Part, string Position)> positions, CancellationToken cancellationToken);
+
     /// <inheritdoc cref="IStreamSource{T}.IsMissingAsync"/>
     public abstract ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken);
 
@@ -39,6 +43,10 @@ internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source, 
 {
     public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         source.FindPartsAsync(cancellationToken);
+
+    public override IEnumerable<string> FindWithheld(
+        IEnumerable<string> parts, IEnumerable<(string Part, string Position)> positions, CancellationToken cancellationToken) =>
+        source.FindWithheld(parts, positions, cancellationToken);
 
     public override ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => source.IsMissingAsync(cancellationToken);
 

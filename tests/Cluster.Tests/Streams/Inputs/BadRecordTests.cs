@@ -238,7 +238,7 @@ public sealed class BadRecordTests : IDisposable
         _folder.Time.Advance(TimeSpan.FromMinutes(2));
         Assert.Empty(await _folder.ReadAsync(run));
         Assert.Null(run.Waiting);
-        Assert.Contains(_folder.Log.Lines, line => line.Contains("a.gz is damaged"));
+        Assert.Contains("a.gz is damaged", run.Bad?.Error);
     }
 
     [Theory]

@@ -117,6 +117,7 @@ public sealed class FileSourceTests : IDisposable
                         break;
                     case 3 or 4:
                         read.AddRange(await ReadAsync(run, 1 + random.Next(3)));
+                        Assert.Null(run.Bad);
                         break;
                     case 5:
                         _time.Advance(TimeSpan.FromMinutes(random.Next(3)));
@@ -148,18 +149,6 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task FileThatIsRewritten_IsReadFromItsBeginning_AndNamed()
-    {
-        File.WriteAllText(Log, "starting\none\ntwo\n");
-        await using var run = Lines(Log);
-        Assert.Equal(3, (await ReadAsync(run)).Count);
-
-        File.WriteAllText(Log, "starting\nthree\n");
-        Assert.Equal(["starting", "three"], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains($"{Log} was truncated or rewritten after 17 bytes"));
-    }
-
-    [Fact]
     public async Task CompressedFile_IsReadOnceItIsComplete()
     {
         var whole = Compressed(string.Concat(Enumerable.Range(0, 20_000).Select(i => $"line {i * 7919L % 20011}\n")));
@@ -171,18 +160,6 @@ public sealed class FileSourceTests : IDisposable
         Assert.Equal(10, (await ReadAsync(run, 10)).Count);
         await run.RestartAsync();
         Assert.Equal(20_000 - 10, (await ReadAsync(run)).Count);
-    }
-
-    [Fact]
-    public async Task Log_InAnotherCompression_IsLeftOut_AndNamed()
-    {
-        File.WriteAllText(Log, "one\n");
-        File.WriteAllBytes(_folder.File("app.log.1.xz"), [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0]);
-        _time.Advance(TimeSpan.FromMinutes(2));
-        await using var run = Lines(_folder.Path);
-
-        Assert.Equal(["one"], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains("1.xz is compressed, but not with gzip or zstd. It is left out."));
     }
 
     [Theory]

@@ -34,7 +34,7 @@ public sealed class RotatedLogTests : IDisposable
         read.AddRange(await _folder.ReadAsync(run));
 
         Assert.Equal(_written, read);
-        Assert.DoesNotContain(_folder.Log.Lines, line => line.Contains("lost") || line.Contains("truncated"));
+        Assert.Null(run.Bad);
     }
 
     [Theory]
@@ -64,6 +64,7 @@ public sealed class RotatedLogTests : IDisposable
             Write("starting");
             Write();
             read.AddRange(round is 1 or 2 ? [] : await _folder.ReadAsync(run));
+            Assert.Null(run.Bad);
             Write();
             Logrotate.Run(Log, way, ++_day);
             _folder.Time.Advance(TimeSpan.FromMinutes(round % 2));
@@ -128,31 +129,34 @@ public sealed class RotatedLogTests : IDisposable
     [Theory]
     [InlineData("create")]
     [InlineData("copytruncate")]
-    public async Task Generation_DeletedDuringAStop_IsNamedOnce(string way)
+    public async Task Generation_DeletedDuringAStop_IsAGap(string way)
     {
         Write();
         await using var run = _folder.Lines("app.log");
         await _folder.ReadAsync(run);
 
         await run.RestartAsync(() => Rotate($"{way}, rotate 1", times: 2));
-        Assert.Equal(_written[^3..], await _folder.ReadAsync(run));
+        var read = await _folder.ReadAsync(run);
+        Assert.StartsWith($"The file {Log} was deleted or replaced, and lines that were not read may be lost", run.Bad?.Error);
+        Assert.True(run.Skip());
         await run.RestartAsync();
+        read.AddRange(await _folder.ReadAsync(run));
 
-        Assert.Single(_folder.Log.Lines, line => line.StartsWith($"The file {Log} ") && line.Contains("after 7 bytes"));
+        Assert.Equal(_written[^3..], read);
+        Assert.Null(run.Bad);
     }
 
     [Fact]
-    public async Task Generation_DeletedAfterItWasRead_IsNotNamed()
+    public async Task Generation_DeletedAfterItWasRead_IsNoGap()
     {
         Write();
         await using var run = _folder.Lines("app.log");
         for (var round = 0; round < 4; round++)
         {
             await _folder.ReadAsync(run);
+            Assert.Null(run.Bad);
             await run.RestartAsync(() => Rotate("create, rotate 1"));
         }
-
-        Assert.Empty(_folder.Log.Lines);
     }
 
     /// <summary>The old release does not find a copy in another folder, and drops the log from the position.</summary>

@@ -15,17 +15,25 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
 
     public string? Waiting => Readers.Select(reader => reader.Waiting).FirstOrDefault(reason => reason is not null);
 
+    /// <summary>Passes <see cref="Bad"/>, and returns whether only an operator may do that.</summary>
+    public bool Skip()
+    {
+        var reader = Readers.Single(reader => reader.Bad is not null);
+        var needsSkip = reader.NeedsSkip;
+        reader.PassBad();
+        return needsSkip;
+    }
+
     /// <summary>Reads to the present end, or to a bad event.</summary>
     public Task<List<T>> ReadAsync() => ReadAsync(int.MaxValue);
 
     /// <summary>Reads at most <paramref name="limit"/> events from each part.</summary>
     public async Task<List<T>> ReadAsync(int limit)
     {
-        foreach (var part in await _source.FindPartsAsync(default))
-        {
-            if (!_readers.ContainsKey(part))
-                _readers.Add(part, await _source.OpenAsync(part, null, default));
-        }
+        var added = (await _source.FindPartsAsync(default)).Except(_readers.Keys).ToList();
+        var positions = _readers.Select(reader => (reader.Key, reader.Value.Position));
+        foreach (var part in added.Except(_source.FindWithheld(added, positions, default)).ToList())
+            _readers.Add(part, await _source.OpenAsync(part, null, default));
 
         var events = new List<T>();
         foreach (var reader in _readers.Values)

@@ -9,6 +9,10 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 /// <param name="UntrackedUntil">A log's generations up to this time, in UTC ticks, may have been read without being listed here.</param>
 internal sealed record FilesPosition(FileProgress[] Files, long UntrackedUntil)
 {
+    /// <summary>The unreadable files that have been set aside, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FileKey[]? SetAside { get; init; }
+
     public static FilesPosition Parse(string? text) => text is null
         ? new([], 0)
         : JsonSerializer.Deserialize<FilesPosition>(FilePositionMigration.Apply(text, TimeProvider.System.GetUtcNow()))!;
@@ -44,7 +48,7 @@ internal sealed record FileProgress(string Path, FileKey Key)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasRest { get; init; }
 
-    /// <summary>Whether the file left its path after it was read to its end, or its loss has been reported.</summary>
+    /// <summary>Whether the file left its path after it was read to its end, or an operator has skipped its gap.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasLeft { get; init; }
 

@@ -7,7 +7,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 /// Reads the files of a part: one file under all its successive names, and any others that begin with the same record. The position tracks
 /// each file separately, and follows it when it is renamed, or copied and then truncated or deleted.
 /// </summary>
-internal sealed class FilesReader<T> : IStreamReader<T>
+internal sealed class FilesReader<T> : IStreamReader<T>, IDisposable
 {
     /// <summary>The maximum number of missing files to remember. They may reappear, for example after a network folder's outage.</summary>
     private const int MaxGone = 32;
@@ -18,9 +18,11 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     private readonly List<TrackedFile<T>> _tracked;
     private readonly List<(RecordPlaces Places, int From, int Count)> _given = [];
     private readonly long _untrackedUntil;
+    private readonly List<(FoundFile File, string Error)> _unreadable = [];
+    private FileKey[]? _setAside;
     private ILookup<string?, FoundFile>? _found;
     private (FileProgress[] Files, string Text)? _position;
-    private TrackedFile<T>? _stopped;
+    private (DeadLetter Event, bool NeedsSkip, Action Pass)? _stopped;
 
     /// <summary>Why a file of the part is not tracked yet.</summary>
     private string? _unopened;
@@ -28,8 +30,8 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     public FilesReader(FoundFiles files, string part, string? position, Func<FileProgress, TrackedFile<T>> track)
     {
         (_files, _part, _track) = (files, part, track);
-        (var stored, _untrackedUntil) = FilesPosition.Parse(position);
-        _tracked = [.. stored.Select(track)];
+        var stored = FilesPosition.Parse(position);
+        (_tracked, _untrackedUntil, _setAside) = ([.. stored.Files.Select(track)], stored.UntrackedUntil, stored.SetAside);
     }
 
     public string Position
@@ -39,7 +41,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             // Cache the string, because the stream gets every part's position after each read, and most have not changed.
             var files = _tracked.Select(file => file.Progress).ToArray();
             if (_position?.Files.SequenceEqual(files) != true)
-                _position = (files, JsonSerializer.Serialize(new FilesPosition(files, _untrackedUntil)));
+                _position = (files, JsonSerializer.Serialize(new FilesPosition(files, _untrackedUntil) { SetAside = _setAside }));
 
             return _position.Value.Text;
         }
@@ -49,9 +51,14 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     public string? Title => _tracked.LastOrDefault()?.Progress.Path;
 
-    public bool HasEnded => _found?[_part].All(file => file.IsRotated) == true;
+    public bool HasEnded => _found?[_part].All(file => file.IsRotated || IsSetAside(file)) == true;
 
-    public DeadLetter? Bad => _stopped?.Bad;
+    public DeadLetter? Bad => _stopped?.Event;
+
+    public bool NeedsSkip => _stopped is { NeedsSkip: true };
+
+    /// <summary>The paths at which no new file may be read until an operator has skipped the old file's gap.</summary>
+    public IEnumerable<string> GapPaths => _tracked.Where(file => file.Gap is not null).Select(file => file.Progress.Path);
 
     public void PassBad()
     {
@@ -87,7 +94,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             switch (file.Read(events, ref room, _given))
             {
                 case FileState.Bad:
-                    _stopped = file;
+                    _stopped = (file.Bad!, false, file.Pass);
                     return ValueTask.FromResult(true);
                 case FileState.Replaced when room < limit:
                     return ValueTask.FromResult(true);
@@ -96,7 +103,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
                     UpdateTrackedFiles(refresh: true, cancellationToken);
                     i = -1;
                     break;
-                case FileState.Ended when room == before && file.Waiting is null && file.IsQuiescent():
+                case FileState.Ended when room == before && file is { Waiting: null, Gap: null } && file.IsQuiescent():
                     file.Settle(_found?[_part].FirstOrDefault(found => found.Key == file.Progress.Key));
                     _found = null;
                     break;
@@ -106,12 +113,20 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             }
         }
 
-        return ValueTask.FromResult(room == 0);
+        if (room > 0 && (GapOrNull() ?? UnreadableOrNull()) is { } stop)
+        {
+            // The cause may be gone at the next read, as when an editor has finished writing.
+            (_stopped, _found) = (stop, null);
+        }
+
+        return ValueTask.FromResult(room == 0 || _stopped is not null);
     }
+
+    public void Dispose() => _tracked.ForEach(file => file.Dispose());
 
     public ValueTask DisposeAsync()
     {
-        _tracked.ForEach(file => file.Dispose());
+        Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -126,9 +141,12 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
         _found = all;
         var own = all[_part].ToList();
+        _unreadable.Clear();
+        _unreadable.AddRange(own.Where(found => found.Damage is not null).Select(found => (found, found.Damage!)));
         foreach (var file in _tracked.ToList())
         {
             var found = own.Find(found => found.Key == file.Progress.Key);
+            file.Gap = null;
             if (file.IsReplaced())
                 file.Close();
 
@@ -144,12 +162,29 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
 
         _unopened = own.Find(found => found.Waiting is not null)?.Waiting;
-        foreach (var found in own.Where(found => found.Waiting is null && !IsTracked(found.Key) && !IsCopy(found, own)))
+        var mayBegin = own.Where(found => found.Part is not null).ExceptBy(GapPaths, found => found.Path);
+        foreach (var found in mayBegin.Where(found => !IsTracked(found.Key) && !IsCopy(found, own)))
             Begin(found);
 
         var gone = _tracked.Where(file => file is { IsSettled: true, Settled: null }).ToList();
         _tracked.RemoveAll(gone.Take(gone.Count - MaxGone).Contains);
     }
+
+    private (DeadLetter, bool, Action)? GapOrNull() =>
+        _tracked.Find(file => file.Gap is not null) is { } lost ? (lost.Gap!, true, lost.Abandon) : null;
+
+    private (DeadLetter, bool, Action)? UnreadableOrNull()
+    {
+        if (_unreadable.Find(one => !IsSetAside(one.File)) is not ({ } file, var error))
+            return null;
+
+        return (new(FormattableString.Invariant($"{file.Path} ({file.Length} bytes)"), file.Path, error), false, SetAside);
+
+        void SetAside() =>
+            (_setAside, _position) = ([.. _unreadable.Select(one => one.File.Key).Intersect(_setAside ?? []), file.Key], null);
+    }
+
+    private bool IsSetAside(FoundFile file) => _setAside?.Contains(file.Key) == true;
 
     private void Begin(FoundFile found)
     {
@@ -172,6 +207,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         {
             // It is not complete, or the listing is out of date and the next one will differ.
             _unopened ??= file.Waiting;
+            _unreadable.AddRange(file.Damage is { } damage ? [(found, damage)] : []);
             file.Dispose();
         }
     }
@@ -202,22 +238,15 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         {
             // It cannot be read now, or has moved since the listing. Look again at the next call.
             _found = null;
+            _unreadable.AddRange(state == FileState.Ended && found is not null && file.Damage is { } damage ? [(found, damage)] : []);
         }
-        else if (isInPlace)
+        else if ((isInPlace || !progress.HasLeft) && DescribeGap(file) is { } error)
         {
-            Report($"The file {path} was truncated or rewritten after {progress.At:N0} bytes of it had been read, "
-                + "and no copy of what it had is beside it. It is read from its beginning.");
-            file.Disown();
+            file.Gap = new(FormattableString.Invariant($"{path} (hash {progress.End:x16})"), path, error);
         }
-        else if (!file.IsOpen)
+        else if (isInPlace || !file.IsOpen)
         {
-            if (!progress.HasLeft && (progress.HasRest || IsLiveLog(path)))
-            {
-                Report($"The file {path} was deleted or replaced after {progress.At:N0} bytes of it had been read. "
-                    + "Any lines after these are lost, and later generations may be.");
-            }
-
-            file.Settle(null);
+            file.Abandon();
         }
 
         // The folder is searched twice, since a file that is renamed meanwhile may show under neither name.
@@ -229,11 +258,28 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             var isAvailable = FileKey.Of(heir) is { } key && (key == progress.Key || !IsTracked(key));
             return isAvailable && file.Follow(heir) == FileState.Continues;
         }
-
-        void Report(string loss) => _files.Warn($"{loss} If it is a log, keep more generations, in its folder or in one directly below.");
     }
 
-    private static bool IsLiveLog(string path) => File.Exists(path) && RotatedLogs.LogOf(Path.GetFileName(path)) is null;
+    /// <summary>Explains the risk of going on without a file whose content is nowhere to be found. Null if there is none.</summary>
+    private string? DescribeGap(TrackedFile<T> file)
+    {
+        var path = file.Progress.Path;
+        var isLog = _files.HasGenerations(path);
+        var isNameReused = RotatedLogs.IsGeneration(path) || RotatedLogs.OriginalOf(path) is not null;
+        var isReplaced = !isNameReused && File.Exists(path);
+        if (isReplaced && !isLog)
+        {
+            return file.IsCorrected() ? null : $"The file {path} was replaced, and its lines could count twice. "
+                + "Put the old file back, or create the stream again. If you skip this, all its lines are read as new events.";
+        }
+
+        // An open file is read to its end, even after it was deleted.
+        var mayHaveRest = !file.IsOpen && (file.Progress.HasRest || isLog);
+        return isReplaced || mayHaveRest
+            ? $"The file {path} was deleted or replaced, and lines that were not read may be lost. Put it back, or skip this. "
+                + "For a log, keep more generations, near it and plain or with gzip or zstd."
+            : null;
+    }
 
     private bool IsTracked(FileKey key) => _tracked.Exists(file => file.Progress.Key == key);
 

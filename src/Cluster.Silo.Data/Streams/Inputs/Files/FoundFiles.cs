@@ -25,6 +25,9 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 
     /// <summary>Why a file that is being written has no part yet; null if it holds no event.</summary>
     public string? Waiting { get; init; }
+
+    /// <summary>Why a file cannot be read although nothing is left to wait for, or null.</summary>
+    public string? Damage { get; init; }
 }
 
 /// <summary>
@@ -35,7 +38,7 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 internal sealed class FoundFiles(
     string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger, FileGuard? guard)
 {
-    /// <summary>A part without events. It waits in place of the files that have no part yet.</summary>
+    /// <summary>A part without events. It reports the files that have no part yet, or cannot be read.</summary>
     public const string WaitingPart = "waiting";
 
     /// <summary>The number of bytes to search for a file's first record.</summary>
@@ -95,7 +98,7 @@ internal sealed class FoundFiles(
                 }
 
                 if (!found.SequenceEqual(_found))
-                    (_found, _parts) = (found, found.ToLookup(file => file.Waiting is null ? file.Part : WaitingPart));
+                    (_found, _parts) = (found, found.ToLookup(file => (file.Waiting ?? file.Damage) is null ? file.Part : WaitingPart));
 
                 _scannedAt = time.GetTimestamp();
             }
@@ -111,9 +114,11 @@ internal sealed class FoundFiles(
         var listed = _found.Select(found => found.Path).ToHashSet();
         return _rotated.Of(folder, [RotatedLogs.LogOf(name) ?? name])
             .Union(_rotated.FilesIn(folder).Where(other => other == file.Path || !listed.Contains(other)))
-            .Where(other => file.MayHaveBecome(other) || FileKey.Of(other) == file.Key)
+            .Where(other => RotatedLogs.OriginalOf(other) != file.Path && (file.MayHaveBecome(other) || FileKey.Of(other) == file.Key))
             .OrderBy(RotatedLogs.IsCompressed).ThenByDescending(File.GetLastWriteTimeUtc);
     }
+
+    public bool HasGenerations(string log) => _rotated.Of(Path.GetDirectoryName(log)!, [Path.GetFileName(log)]).Any();
 
     /// <summary>Whether the log contains the other file's content, judging by samples.</summary>
     public bool HasAllOf(string log, FoundFile other)
@@ -158,7 +163,7 @@ internal sealed class FoundFiles(
         var before = _found.ToDictionary(file => file.Path);
         var found = new List<FoundFile>();
         guard?.CheckRead(path);
-        var files = List(cancellationToken);
+        var files = List(cancellationToken).Where(file => !IsBackup(file.Path)).ToList();
         guard?.CheckRead(files.Select(file => file.Path));
         var (keys, names) = (new HashSet<FileKey>(), files.Select(file => Path.GetFileName(file.Path)).ToHashSet());
         foreach (var (index, listed) in files.Concat(GenerationsOf(files)).Index())
@@ -181,10 +186,14 @@ internal sealed class FoundFiles(
         }
 
         return [.. found.OrderBy(file => file.Modified).ThenBy(file => file.Path, StringComparer.Ordinal)];
+
+        // An editor renames a file to its backup before it writes the new one.
+        bool IsBackup(string file) => file != path && RotatedLogs.OriginalOf(file) is { } original
+            && (before.ContainsKey(original) || File.Exists(original));
     }
 
     /// <summary>The generations of the source's logs that were written to since the stream first started.</summary>
-    private IEnumerable<InputFile> GenerationsOf(IReadOnlyList<InputFile> files)
+    private IEnumerable<InputFile> GenerationsOf(List<InputFile> files)
     {
         // A log that is named alone may be missing for a while after its rotation.
         var logs = Directory.Exists(path) ? [] : files.Select(file => file.Path).DefaultIfEmpty(Path.GetFullPath(path));
@@ -245,7 +254,8 @@ internal sealed class FoundFiles(
         }
     }
 
-    /// <summary>A hash of the first record, or null if that record is incomplete or the file is ignored.</summary>
+    /// <summary>A hash of the first record, or null if that record is incomplete.</summary>
+    /// <exception cref="InputException">The file cannot be read.</exception>
     public string? PartOf(TextFile text) => PartOf(text, out _);
 
     private string? PartOf(TextFile text, out string? waiting)
@@ -255,9 +265,9 @@ internal sealed class FoundFiles(
         var isFull = head.Length == HeadBytes;
         if (isFull && !head.ContainsAnyExcept((byte)0))
         {
-            Warn($"The file {text.Path} begins with a hole: it was truncated while a program kept writing after its old end. "
-                + "It is left out. Let the program open it for appending.");
-            return null;
+            throw new InputException(
+                $"The file {text.Path} begins with a hole: it was truncated while a program kept writing after its old end. "
+                + "Let the program open it for appending.");
         }
 
         head = head[Math.Min(head.Length, text.Format.MarkBytes)..];
@@ -290,12 +300,15 @@ internal sealed class FoundFiles(
         {
             // A file that is still being written may become readable, unless its format is the cause. A deleted file is ignored.
             var exists = File.Exists(file.Path);
-            if (file.IsQuiescent && exists && !e.NeedsOption)
-                Warn($"{e.Message} It is left out.");
-
             var mayGrow = exists && !file.IsQuiescent;
             var mayBeRead = mayGrow && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
-            return file with { Waiting = mayBeRead || e.NeedsOption ? e.Message : null };
+            if (mayBeRead || e.NeedsOption)
+                return file with { Waiting = e.Message };
+
+            // The stream has followed such a log under its earlier names, and reports a gap if it missed its end.
+            var wasFollowed = RotatedLogs.HasOtherCompression(file.Path) && RotatedLogs.IsGeneration(file.Path)
+                && file.Modified > StreamStartedAt;
+            return file with { Damage = exists && !wasFollowed ? e.Message : null };
         }
     }
 }

@@ -33,6 +33,18 @@ internal sealed partial class RotatedLogs
         return nearest == log || !File.Exists(nearest);
     }
 
+    /// <summary>Whether a file is a log's generation. A name such as <c>app.1.log</c> counts only if the log is near.</summary>
+    public static bool IsGeneration(string path)
+    {
+        var (folder, name) = (Path.GetDirectoryName(path), Path.GetFileName(path));
+        return LogOf(name) is { } log
+            && (name.StartsWith(log, StringComparison.Ordinal) || new[] { ".", ".." }.Any(up => File.Exists(Path.Join(folder, up, log))));
+    }
+
+    /// <summary><c>a.csv</c> for an editor's backup, such as <c>a.csv~</c> or <c>a.csv.bak</c>; otherwise null.</summary>
+    public static string? OriginalOf(string path) =>
+        path.EndsWith('~') ? path[..^1] : Path.GetExtension(path) is ".bak" or ".orig" ? Path.ChangeExtension(path, null) : null;
+
     public static bool IsCompressed(string path) => TextFormat.CompressionOf(path) != TextContainer.None;
 
     public static bool HasOtherCompression(string path) => Path.GetExtension(path) is ".xz" or ".bz2" or ".lz4";

@@ -22,6 +22,7 @@ internal sealed partial class TextFile : IDisposable
 
     private const int ChunkBytes = 64 * 1024;
     private readonly SafeFileHandle _file;
+    private readonly DateTime _modified;
 
     /// <summary>The decompressed text that was read last. Readers step back a little, which must not cost a new decompression.</summary>
     private readonly ArrayBufferWriter<byte> _recent = new();
@@ -29,13 +30,16 @@ internal sealed partial class TextFile : IDisposable
     private long _textAt;
 
     private TextFile(string path, SafeFileHandle file, FileKey key, TextFormat format) =>
-        (Path, _file, Key, Format) = (path, file, key, format);
+        (Path, _file, Key, Format, _modified) = (path, file, key, format, File.GetLastWriteTimeUtc(file));
 
     public string Path { get; }
 
     public FileKey Key { get; }
 
     public TextFormat Format { get; }
+
+    /// <summary>Whether the file was written to since it was opened.</summary>
+    public bool IsModified => File.GetLastWriteTimeUtc(_file) != _modified;
 
     /// <summary>Opens a file.</summary>
     /// <param name="path">The file.</param>
@@ -44,9 +48,8 @@ internal sealed partial class TextFile : IDisposable
     /// <exception cref="InputException">The file is missing or unreadable, or its lines cannot be found.</exception>
     public static TextFile Open(string path, TextFormat declared, SheetChoice? workbooks)
     {
-        // The rotation of a log must not stop its stream with bad events.
         if (RotatedLogs.HasOtherCompression(path))
-            throw new InputException($"The input file {path} is compressed, but not with gzip or zstd.");
+            throw new InputException($"The input file {path} is compressed, but not with gzip or zstd. Unpack it.");
 
         var file = InputFile.Guard(path, () => OpenShared(path));
         try
@@ -54,6 +57,9 @@ internal sealed partial class TextFile : IDisposable
             var head = new byte[TextFormat.HeadBytes];
             head = head[..Fill(path, file, head, 0)];
             var format = InputFile.Guard(path, () => declared.Detect(head, () => new HandleStream(path, file), path, workbooks));
+            if (!format.IsCompressed && IsArchive(head))
+                throw new InputException($"The input file {path} is an archive or an office document. Extract it, or save it as text.");
+
             if (!format.KeepsLines)
             {
                 throw new InputException(
@@ -189,6 +195,10 @@ internal sealed partial class TextFile : IDisposable
         _text?.Dispose();
         _file.Dispose();
     }
+
+    /// <summary>Recognizes zip, 7z and old Office files. Their first "line" could pass for a header without rows.</summary>
+    private static bool IsArchive(ReadOnlySpan<byte> head) =>
+        head is [0x50, 0x4B, 0x03, 0x04, ..] or [0x37, 0x7A, 0xBC, 0xAF, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..];
 
     private static int Fill(string path, SafeFileHandle file, Span<byte> buffer, long at)
     {

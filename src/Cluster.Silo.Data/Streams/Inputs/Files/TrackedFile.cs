@@ -56,6 +56,12 @@ internal sealed class TrackedFile<T>(
     /// <summary>The record at which the last read returned <see cref="FileState.Bad"/>.</summary>
     public DeadLetter? Bad { get; private set; }
 
+    /// <summary>Why the file that <see cref="Follow"/> last failed to open will stay unreadable, or null.</summary>
+    public string? Damage { get; private set; }
+
+    /// <summary>Set while the content that was read is nowhere to be found, so that events may be lost or repeated.</summary>
+    public DeadLetter? Gap { get; set; }
+
     /// <summary>Continues reading in a file, if it belongs to the part and begins with the data already read.</summary>
     public FileState Follow(string path)
     {
@@ -63,9 +69,7 @@ internal sealed class TrackedFile<T>(
         try
         {
             file = files.Open(path);
-            if (files.PartOf(file) != part || (Progress.Seen > 0
-                && (Hash(Before(file, Math.Min(SampleBytes, Progress.Seen))) != Progress.Start
-                    || Hash(Before(file, Progress.Seen)) != Progress.End)))
+            if (files.PartOf(file) != part || !BeginsWithRead(file))
             {
                 file.Dispose();
                 return FileState.Replaced;
@@ -82,17 +86,29 @@ internal sealed class TrackedFile<T>(
             // A compressed file may be complete soon. A deleted file is ignored.
             var isDamaged = file?.IsQuiescent(time) == true && !e.NeedsOption;
             Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
-            if (isDamaged)
-                files.Warn($"{e.Message} It is left out.");
-
+            Damage = isDamaged ? e.Message : null;
             file?.Dispose();
             return FileState.Ended;
         }
     }
 
-    /// <summary>Whether the file's content no longer matches the data already read.</summary>
-    public bool IsReplaced() =>
-        _file is { Format.IsCompressed: false } && !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen);
+    /// <summary>Whether the file's content may no longer match the data already read.</summary>
+    public bool IsReplaced() => _file is not null
+        && (_file.Format.IsCompressed ? _file.IsModified : !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen));
+
+    /// <summary>Whether the file at the path differs from this one only from its first record on, of which nothing was read.</summary>
+    public bool IsCorrected()
+    {
+        try
+        {
+            using var file = files.Open(Progress.Path);
+            return !Progress.IsCut && BeginsWithRead(file) && (Progress.Seen == 0 || files.PartOf(file) != part);
+        }
+        catch (InputException)
+        {
+            return false;
+        }
+    }
 
     public void Rename(string path)
     {
@@ -117,11 +133,11 @@ internal sealed class TrackedFile<T>(
         (IsSettled, Settled) = (true, found);
     }
 
-    /// <summary>Abandons a file whose content was replaced. Keeps the progress in case a copy appears.</summary>
-    public void Disown()
+    /// <summary>Abandons a file that is gone, or whose content was replaced. Keeps the progress in case a copy appears.</summary>
+    public void Abandon()
     {
         Close();
-        Progress = Progress with { Key = default };
+        (Progress, Gap) = (FileKey.Of(Progress.Path) == Progress.Key ? Progress with { Key = default } : Progress, null);
         Settle(null);
     }
 
@@ -306,6 +322,9 @@ internal sealed class TrackedFile<T>(
         parser.Resume(Progress.At - file.Format.MarkBytes, file.Head);
         return parser;
     }
+
+    private bool BeginsWithRead(TextFile file) => Progress.Seen == 0
+        || (Hash(Before(file, Math.Min(SampleBytes, Progress.Seen))), Hash(Before(file, Progress.Seen))) == (Progress.Start, Progress.End);
 
     private bool IsComplete(TextFile file) => file.Format.IsCompressed || file.IsQuiescent(time);
 
