@@ -123,6 +123,7 @@ internal sealed class Database : IDisposable
         PackedWriter.Register(connection);
         PackedReader.Register(connection);
         PostgresNumbers.Register(connection);
+        PostgresJson.Register(connection);
         DeletionFilter.Register(connection);
         NumberFunctions.Register(connection);
         ComparisonCheck.Register(connection);

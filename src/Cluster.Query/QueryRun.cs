@@ -25,7 +25,9 @@ internal static class QueryRun
             {
                 try
                 {
-                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables));
+                    var warnings = new HashSet<string>();
+                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables, warnings))
+                        with { Warnings = [.. warnings] };
                 }
                 catch (DuckDBException failure)
                     when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure) || tables.EditsLessAfter(failure))
@@ -48,18 +50,19 @@ internal static class QueryRun
         }
     }
 
-    private static WorkerFrame Answer(WorkerRequest request, string folder, StoredRows stored, QueryTables tables)
+    private static WorkerFrame Answer(WorkerRequest request, string folder, StoredRows stored, QueryTables tables, HashSet<string> warnings)
     {
         using var database = Database.Open(request, folder);
         using var connection = database.Connect();
         var read = stored.Attach(connection);
-        var answer = Answer(connection, request, stored, tables);
+        var answer = Answer(connection, request, stored, tables, warnings);
         read.Detach(connection);
         database.Keep();
         return answer;
     }
 
-    private static WorkerFrame Answer(DuckDBConnection database, WorkerRequest request, StoredRows stored, QueryTables tables)
+    private static WorkerFrame Answer(
+        DuckDBConnection database, WorkerRequest request, StoredRows stored, QueryTables tables, HashSet<string> warnings)
     {
         var text = request.IsTree ? ParseTree.ToText(database, request.Text) : Statement.Limited(request.Text);
         var query = Statement.Check(database, text);
@@ -119,6 +122,8 @@ internal static class QueryRun
 
         if (outdated is not null)
             throw new QueryException(outdated);
+
+        text = new CopiedColumns(database, query, uses, parameters).Check(request, text, tables, warnings);
 
         // The silo that split a query has checked it.
         if (!request.IsTree)

@@ -18,8 +18,9 @@ internal static class NotedTypes
                     from column in ColumnsOf(note.Source)
                     where uses.Names(column.Name)
                     let noted = note.Types.FirstOrDefault(type => SqlText.IsSameName(type.Key, column.Name)).Value ?? column.Type
-                    where Spelled(noted) != Spelled(column.Type)
-                    select $"The column {column.Name} is {column.Type}, but was {noted} {TypeNote.Outdated}. In the database postgresql, "
+                    let now = SourceType.Parse(noted) is null ? column.Type : Described(note.Source, column, noted)
+                    where Spelled(noted) != Spelled(now)
+                    select $"The column {column.Name} is {now}, but was {noted} {TypeNote.Outdated}. In the database postgresql, "
                         + "run the statement again, or replace the view with the statement that SHOW CREATE VIEW quotes. "
                         + "If a file's first rows suggest the wrong type, give it to read_csv (types).").FirstOrDefault();
         }
@@ -38,6 +39,12 @@ internal static class NotedTypes
             return ResultColumns.OfPart(database, $"FROM {source}", parameters);
         }
     }
+
+    /// <summary>Only a table says what its columns are in their source. A view's columns are checked where they are used.</summary>
+    private static string Described(string source, ResultColumn column, string noted) =>
+        column.SourceType is { } type ? new SourceType(type).Described
+        : column.Type == FileColumn.Text && CatalogTables.Find(source.Trim('"')) is null ? noted
+        : column.Type;
 
     /// <summary>DuckDB quotes the name of a struct's field only where it must.</summary>
     private static string Spelled(string type) => new SqlType(type).With(leaf => leaf.Text);

@@ -22,6 +22,10 @@ internal sealed record TableColumn(string Name, string Type, bool IsNullable = t
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DeclaredType { get; init; }
 
+    /// <summary>In a copy, the type of PostgreSQL whose text the column holds. See <see cref="Cluster.Sql.Protocol.SourceType"/>.</summary>
+    [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SourceType { get; init; }
+
     /// <summary>The type in the files, as DuckDB names it.</summary>
     [JsonIgnore]
     public string SqlType => TableTypes.ToSql(Type, Name);

@@ -10,8 +10,11 @@ namespace Cluster.Silo.Tables;
 /// <summary>Builds and reads the types of <see cref="TableColumn"/>. A table's schema is a struct type.</summary>
 internal static partial class TableTypes
 {
-    /// <summary>The key of <see cref="TableColumn.DeclaredType"/> in a field's metadata.</summary>
-    private const string Declared = "cluster.type";
+    /// <summary>In a copy, the names of its source's generated columns as a JSON array. It is empty or missing if there are none.</summary>
+    public const string GeneratedSetting = "cluster.source.generated";
+
+    /// <summary>The keys of <see cref="TableColumn.DeclaredType"/> and <see cref="TableColumn.SourceType"/> in the metadata.</summary>
+    private const string Declared = "cluster.type", Source = "cluster.source.type";
 
     public static string Array(string element) =>
         new JsonObject { ["type"] = "array", ["elementType"] = NodeOf(element), ["containsNull"] = true }.ToJsonString();
@@ -27,7 +30,9 @@ internal static partial class TableTypes
             ["name"] = column.Name,
             ["type"] = NodeOf(column.Type),
             ["nullable"] = column.IsNullable,
-            ["metadata"] = column.DeclaredType is { } declared ? new JsonObject { [Declared] = declared } : new JsonObject(),
+            ["metadata"] = column.DeclaredType is { } declared ? new JsonObject { [Declared] = declared }
+                : column.SourceType is { } source ? new JsonObject { [Source] = source }
+                : [],
         });
         return new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. fields]) }.ToJsonString();
     }
@@ -41,6 +46,7 @@ internal static partial class TableTypes
                     ?? throw new TableException($"It uses column mapping, but the column '{field?["name"]}' has no physical name."),
                 FieldId = isMapped ? (int?)field?["metadata"]?["delta.columnMapping.id"] : null,
                 DeclaredType = isMapped ? null : DeclaredTypeOf(field),
+                SourceType = TextOf(field?["type"]) == "string" && field?["metadata"]?[Source] is JsonValue source ? $"{source}" : null,
             })]
             : throw new TableException("A struct in the schema has no fields.");
 

@@ -43,6 +43,7 @@ internal sealed partial class ColumnFlow
     private static Value Computed(IEnumerable<Value> operands, string function = "")
     {
         var flows = operands.SelectMany(operand => operand.Flows).ToList();
+        UseInFunction(new Value("", [.. flows]), function);
         if (!Looking.Contains(function))
             flows.ForEach(NoteComputed);
 
@@ -50,8 +51,12 @@ internal sealed partial class ColumnFlow
         return new Value("", [.. flows.Select(flow => new Flow(flow.Column, Route.Computed)).Distinct()]);
     }
 
-    private static void Group(Value key) => key.Flows.Where(flow => flow.Route != Route.Computed)
-        .SelectMany(flow => flow.Column.WithParts()).ToList().ForEach(column => column.IsKey = true);
+    private static void Group(Value key)
+    {
+        UseAsKey(key);
+        foreach (var column in key.Flows.Where(flow => flow.Route != Route.Computed).SelectMany(flow => flow.Column.WithParts()))
+            column.IsKey = true;
+    }
 
     /// <summary>A function whose result is made of its arguments' text.</summary>
     private static Value Strings(List<Value> arguments, string type) =>
@@ -90,6 +95,7 @@ internal sealed partial class ColumnFlow
     {
         var (type, details) = (Text(cast["cast_type"], "id"), cast["cast_type"]!["type_info"]);
         type = type == "DECIMAL" ? $"DECIMAL({details!["width"]},{details["scale"]})" : type;
+        UseInCast(value, type);
         var flows = new List<Flow>();
         foreach (var flow in value.Flows.Where(flow => flow.Route != Route.Computed))
         {
@@ -126,6 +132,7 @@ internal sealed partial class ColumnFlow
     {
         foreach (var (value, text) in new[] { (left, right), (right, left) })
         {
+            UseInComparison(value, text, isOrder);
             if (isOrder || text is not { IsDeclared: true, Type: FileColumn.Text })
                 continue;
 
@@ -209,7 +216,10 @@ internal sealed partial class ColumnFlow
                 return Subquery(node, scope);
             case "LAMBDA":
                 var inner = scope with { KeepsText = true, HasOwnNames = true };
-                return Computed([Expression(node["lhs"]!, inner), Expression(node["expr"]!, inner)]);
+                return Computed([Expression(node["lhs"]!, inner), Expression(node["expr"]!, inner)], "->");
+            case "OPERATOR" when ChecksSourceTypes && Text(node, "type") == "OPERATOR_UNPACK" && Items(node, "children") is [var star]
+                && Text(star, "class") == "STAR":
+                return new Value("", [.. Star(star, scope).SelectMany(value => value.Flows)]);
             case "STAR" or "POSITIONAL_REFERENCE":
                 return Unknown()[0];
             default:
@@ -255,6 +265,9 @@ internal sealed partial class ColumnFlow
         Items(call, "partitions").ForEach(key => Group(Expression(key, scope)));
         call.Where(part => part.Key is not ("left" or "right" or "input" or "lower" or "upper" or "children" or "partitions")).ToList()
             .ForEach(part => Operands(part.Value, scope));
+        if (CallWithSourceTypes(call, name, arguments) is { } result)
+            return result;
+
         switch (name, arguments)
         {
             case ("OPERATOR_IS_NULL" or "OPERATOR_IS_NOT_NULL" or "count", _):
@@ -313,6 +326,8 @@ internal sealed partial class ColumnFlow
 
             if ((column ?? result) is { } found)
             {
+                Use(found, "name it", type => type != SourceType.Generated);
+
                 // An alias that is also a table's name may mean the whole row.
                 _isIncomplete |= column is null && found.IsFromFiles && level.Columns.Exists(value => value.IsIn(names[0]));
                 found = names.Skip(qualified is null ? 1 : 2).Aggregate(found, Part);

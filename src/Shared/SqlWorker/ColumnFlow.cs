@@ -34,7 +34,9 @@ internal sealed partial class ColumnFlow(
     /// <summary>Returns false if the query has an unsupported construct, which leaves the recorded usage incomplete.</summary>
     public bool Follow(JsonObject query)
     {
-        foreach (var (index, value) in Query(query, new Scope([], null), ignoresOrder: targetOf is not null).Index())
+        var results = Query(query, new Scope([], null), ignoresOrder: targetOf is not null);
+        ShownTypes = results.ConvertAll(value => (value.Name ?? "", SourceTypeOf(value)));
+        foreach (var (index, value) in results.Index())
         {
             var target = targetOf?.Invoke(value.Name ?? "", index);
             bool IsDecimal() => DecimalColumns.Contains($"#{index}") || DecimalColumns.Contains(FileColumn.Normalize(value.Name ?? ""));
@@ -119,7 +121,12 @@ internal sealed partial class ColumnFlow(
         }
         else
         {
-            scope.Results.AddRange(Text(query, "type") == "SET_OPERATION_NODE" ? Combine(query, scope) : Unknown());
+            scope.Results.AddRange(Text(query, "type") switch
+            {
+                "SET_OPERATION_NODE" => Combine(query, scope),
+                "RECURSIVE_CTE_NODE" when ChecksSourceTypes => Recursive(query, scope),
+                _ => Unknown(),
+            });
         }
 
         var modifiers = Items(query, "modifiers");
@@ -136,8 +143,9 @@ internal sealed partial class ColumnFlow(
             }
             else if (!ignoresOrder || modifiers.Count > 1)
             {
-                var sorted = Items(modifier, "orders").SelectMany(order => Ordered(order["expression"]!, scope))
-                    .SelectMany(value => value.Flows).Where(flow => flow.Route != Route.CastToText).ToList();
+                var keys = Items(modifier, "orders").SelectMany(order => Ordered(order["expression"]!, scope)).ToList();
+                keys.ForEach(key => Use(key, "sort by it", _ => false));
+                var sorted = keys.SelectMany(value => value.Flows).Where(flow => flow.Route != Route.CastToText).ToList();
                 sorted.FindAll(flow => flow.Place is not null).ForEach(Compute);
                 sorted.ForEach(NoteComputed);
                 _shown.AddRange(sorted);
@@ -165,7 +173,7 @@ internal sealed partial class ColumnFlow(
         var keys = Items(query, "group_expressions");
         keys.ForEach(key => Group(Expression(key, scope)));
         if (keys.Count > 0 || Text(query, "aggregate_handling") == "FORCE_AGGREGATES")
-            scope.Results.ForEach(Group);
+            scope.Results.FindAll(value => !value.IsPicked).ForEach(Group);
 
         Operands(query["where_clause"], scope);
         Operands(query["having"], scope with { SeesResults = true });
@@ -221,6 +229,8 @@ internal sealed partial class ColumnFlow(
             "EMPTY" => [],
             "JOIN" => Join(table, scope),
             "SUBQUERY" => Query(table["subquery"]!["node"]!, scope),
+            "SHOW_REF" when ChecksSourceTypes && Text(table, "show_type") == "DESCRIBE" =>
+                [.. OfDescription.Select(column => Other with { Name = column })],
             "EXPRESSION_LIST" => Values(table, scope),
             "TABLE_FUNCTION" when function == "unnest" && Text(table, "with_ordinality") != "WITH_ORDINALITY" =>
                 [Expression(table["function"]!, scope).At(null) with { Name = function }],
@@ -232,7 +242,8 @@ internal sealed partial class ColumnFlow(
             : [name, function, Text(table, "schema_name"), Path.GetFileName(name).Split('.')[0]];
         return Text(table, "type") == "JOIN"
             ? columns
-            : Renamed(columns, Names(table, "column_name_alias")).ConvertAll(column => column with { Tables = aliases, IsHidden = false });
+            : Renamed(columns, Names(table, "column_name_alias"))
+                .ConvertAll(column => column with { Tables = aliases, IsHidden = false, IsPicked = false });
     }
 
     private List<Value> Values(JsonNode list, Scope scope)
@@ -264,7 +275,9 @@ internal sealed partial class ColumnFlow(
                 continue;
 
             // ASOF also compares the order of its keys.
-            Match(left[first], Text(join, "ref_type") == "ASOF" ? right[second] with { Type = "" } : right[second]);
+            var isOrder = Text(join, "ref_type") == "ASOF";
+            Match(left[first], isOrder ? right[second] with { Type = "" } : right[second]);
+            Use(left[first], "compare it", type => !isOrder && type != SourceType.Generated);
             left[first] = Text(join, "join_type") is "RIGHT" or "FULL" ? Combined(left[first], right[second]) : left[first];
             right[second] = right[second] with { IsHidden = right[second].Name is not null };
         }
@@ -286,7 +299,7 @@ internal sealed partial class ColumnFlow(
         return
         [
             .. from column in columns
-               where !Names(star, "exclude_list").Exists(column.Is)
+               where !Names(star, "exclude_list").Exists(column.Is) && SourceTypeOf(column) != SourceType.Generated
                where !Items(star, "qualified_exclude_list").Exists(name => IsNamed(column, name))
                let replaced = Items(star, "replace_list").Find(entry => column.Is(Text(entry, "key")))
                let renamed = Items(star, "rename_list").Find(entry => IsNamed(column, entry["key"]!))
@@ -317,6 +330,9 @@ internal sealed partial class ColumnFlow(
 
         /// <summary>Whether a star omits it, as the second key of USING.</summary>
         public bool IsHidden { get; init; }
+
+        /// <summary>Whether an aggregate has picked it from its group, so that it is no key.</summary>
+        public bool IsPicked { get; init; }
 
         /// <summary>The text of a string literal, or an empty one for a string parameter.</summary>
         public string? Literal { get; init; }

@@ -19,6 +19,12 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
 
     public FileColumn[] Parts { get; } = [.. type.Children.Select(child => new FileColumn(child.Name, child) { IsPart = true })];
 
+    /// <summary>Set for a column that holds the text of a type of PostgreSQL.</summary>
+    public SourceType? SourceType { get; init; }
+
+    /// <summary>For such a column, the first thing that the query does with it and that its text would get wrong.</summary>
+    public string? WrongUse { get; set; }
+
     /// <summary>The types that the values are converted to.</summary>
     public HashSet<string> Targets { get; } = [];
 

@@ -39,6 +39,16 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
 /// <param name="Type">Its type, as DuckDB writes it.</param>
 internal sealed record ResultColumn(string Name, string Type)
 {
+    /// <inheritdoc cref="Protocol.SourceType.Text"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SourceType { get; init; }
+
+    [JsonIgnore]
+    public bool IsGenerated => SourceType == Protocol.SourceType.Generated.Text;
+
+    /// <summary>Stands for a generated column of a source.</summary>
+    public static ResultColumn Generated(string name) => new(name, FileColumn.Text) { SourceType = Protocol.SourceType.Generated.Text };
+
     public override string ToString() => $"{Name} {Type}";
 }
 

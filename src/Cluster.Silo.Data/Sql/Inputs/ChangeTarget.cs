@@ -16,7 +16,7 @@ internal sealed class ChangeTarget(string name, TableSnapshot table)
     public IReadOnlyList<TableFile> Files { get => field ?? table.Files; init; }
 
     /// <summary>The filter of each use of the table, under any name. Null stands for all rows.</summary>
-    public List<RowFilter?> Reads { get; } = [];
+    public List<RowFilter?> Reads { get; init; } = [];
 
     private Dictionary<string, int> Numbers => field ??= Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
 

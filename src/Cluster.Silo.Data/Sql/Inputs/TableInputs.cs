@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
@@ -68,7 +69,7 @@ internal sealed class TableInputs(DeltaTables logs)
             var files = (target?.Files ?? table.Files).Where(FileSkipping.MayMatch(table.Schema, filters)).ToList();
             var pinned = await (target?.PinAsync(files, listing, cancellationToken)
                 ?? PinAsync(name, table, files, listing, cancellationToken)).ConfigureAwait(false);
-            inputs.Tables.Add(pinned with { Name = uses.Key });
+            inputs.Tables.Add(WithSourceTypes(pinned, table) with { Name = uses.Key });
             notes.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $" Skipped {table.Files.Count - files.Count:N0} of {table.Files.Count:N0} files of {name}, version {table.Version}."));
@@ -107,4 +108,13 @@ internal sealed class TableInputs(DeltaTables logs)
 
         string?[] Partition(TableFile file) => [.. table.Schema.PartitionColumns.Select(column => file.PartitionValues[column])];
     }
+
+    /// <summary>Only the queries that users write are checked for these. A rewrite of files moves their text.</summary>
+    private static PinnedTable WithSourceTypes(PinnedTable pinned, TableSnapshot table) => pinned with
+    {
+        Columns = Array.ConvertAll(pinned.Columns, column => column with { SourceType = table.Schema.Find(column.Name)?.SourceType }),
+        Generated = table.State.Setting(TableTypes.GeneratedSetting) is { Length: > 0 } names
+            ? Array.FindAll(JsonSerializer.Deserialize<string[]>(names)!, name => table.Schema.Find(name) is null)
+            : [],
+    };
 }

@@ -18,6 +18,7 @@ internal sealed partial class PlanningSession(
     QueryWorkers workers, Func<QueryBinder> newBinder, string folder, CancellationToken cancellationToken)
 {
     private readonly Dictionary<string, IReadOnlyList<ResultColumn>> _tables = [];
+    private readonly Dictionary<string, IReadOnlyList<ResultColumn>> _withGenerated = [];
     private readonly Dictionary<string, SqlTable> _answers = [];
 
     public List<string> Warnings { get; } = [];
@@ -25,7 +26,8 @@ internal sealed partial class PlanningSession(
     /// <summary>Declares a table for later planning queries, and returns a node that refers to it.</summary>
     public JsonObject Declare(string name, IReadOnlyList<ResultColumn> columns)
     {
-        _tables[name] = columns;
+        _withGenerated[name] = columns;
+        _tables[name] = columns = [.. columns.Where(column => !column.IsGenerated)];
         var table = Tree.Table(name);
         table["column_name_alias"] = new JsonArray();
         table[QueryAnalysis.Files] = JsonSerializer.SerializeToNode(new TableFiles("", [], [], columns));
@@ -75,8 +77,24 @@ internal sealed partial class PlanningSession(
         await DescribeAsync(await TextAsync(query).ConfigureAwait(false)).ConfigureAwait(false);
 
     /// <summary>Describes the user's whole query, and checks its comparisons. The worker does not check a plain DESCRIBE.</summary>
-    public async Task<IReadOnlyList<ResultColumn>> CheckAsync(JsonObject query) =>
-        Columns(await QueryAsync($"FROM ({Description(await TextAsync(query).ConfigureAwait(false))})").ConfigureAwait(false));
+    public async Task<IReadOnlyList<ResultColumn>> CheckAsync(JsonObject query)
+    {
+        var typed = _withGenerated.Values.SelectMany(columns => columns).Where(column => column.SourceType is not null).ToList();
+        var check = new SourceTypeCheck(table => _withGenerated.GetValueOrDefault(table.Text("table_name") ?? ""));
+        if (typed.Count > 0 && check.Follow(query) is { } refusal)
+            throw new TableException(refusal);
+
+        var text = await TextAsync(query).ConfigureAwait(false);
+        var result = Columns(await QueryAsync($"FROM ({Description(text)})").ConfigureAwait(false));
+        if (!check.IsComplete && typed.Find(column => !column.IsGenerated && MayRead(column.Name)) is { } doubtful)
+            throw new TableException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
+
+        Warnings.AddRange(check.Warnings);
+        return result;
+
+        bool MayRead(string column) => SqlToken.Read(text).Any(token => SqlText.IsSameName(token.Value, column))
+            || query.Nodes().Any(node => node.Class() == "STAR");
+    }
 
     /// <summary>The columns of a query over the declared tables.</summary>
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(string query) =>
@@ -108,8 +126,9 @@ internal sealed partial class PlanningSession(
         }
 
         question = bound.Question;
-        var described = await AskAsync(question with { Text = $"DESCRIBE {question.Text}" }).ConfigureAwait(false);
-        string[] columns = [.. Columns(described).Select(column => column.Name)];
+        var described = await AskAsync(question with { Text = $"DESCRIBE {question.Text}{SourceType.Request}" }).ConfigureAwait(false);
+        var types = Columns(described).ConvertAll(column => column with { SourceType = SourceType.Parse(column.Type)?.Text });
+        string[] columns = [.. types.Where(column => !column.IsGenerated).Select(column => column.Name)];
         return await workers.UseAsync(question, StoreAsync, error => throw new TableException(error), cancellationToken)
             .ConfigureAwait(false);
 
@@ -127,7 +146,9 @@ internal sealed partial class PlanningSession(
                 var describe = request with { Text = "DESCRIBE FROM \"cluster copy\"", Stored = [new RowsFile("cluster copy", path)] };
                 var stored = await worker.AskAsync(describe, stop).ConfigureAwait(false);
                 var rows = await File.ReadAllBytesAsync(path, stop).ConfigureAwait(false);
-                return rows.Length > maxBytes ? null : (Columns(SqlTable.Read(Checked(stored).Content)), rows);
+                var typed = Columns(SqlTable.Read(Checked(stored).Content))
+                    .Zip(types, (column, source) => column with { SourceType = source.SourceType });
+                return rows.Length > maxBytes ? null : ([.. typed], rows);
             }
             finally
             {

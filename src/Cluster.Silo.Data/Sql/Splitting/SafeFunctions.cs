@@ -16,7 +16,7 @@ internal static class SafeFunctions
         + - * / // % ** ^ & | ~ << >> @ || ^@ && @> <@ <-> <=> ->> !__postfix ~~ !~~ ~~* !~~* ~~~
         abs acos acosh add asin asinh atan atan2 atanh bit_count cbrt ceil ceiling cos cosh cot degrees divide even exp factorial fdiv floor
         fmod gamma gcd greatest isfinite isinf isnan lcm least lgamma ln log log10 log2 mod multiply nextafter nullif pi pow power radians
-        round round_even roundbankers sign signbit sin sinh sqrt subtract tan tanh trunc xor pg_compute error
+        round round_even roundbankers sign signbit sin sinh sqrt subtract tan tanh trunc xor pg_compute pg_json error
         ascii bar base64 bin bit_length char_length character_length chr concat concat_ws contains damerau_levenshtein decode encode
         ends_with format format_bytes from_base64 from_hex hamming hash hex ilike_escape instr jaccard jaro_similarity
         jaro_winkler_similarity lcase left left_grapheme len length length_grapheme levenshtein like_escape lower lpad ltrim md5 md5_number

@@ -66,10 +66,15 @@ internal sealed class CopyChange(KeyedTables keyed, QueryRunner queries, CopySte
         var hasNewColumns = !step.Clears && !Identities(_stored!).SequenceEqual(Identities(heading));
         var isRedefined = step.Clears || hasNewColumns || _stored!.IsRedefined;
         var before = _stored is { IsRedefined: true } ? SchemaOf(_stored) : _table.Schema;
-        var after = isRedefined ? SchemaOf(heading) : _table.Schema;
+        var after = isRedefined ? SchemaOf(heading) : CopyHeading.WithTypes(_table.Schema, heading.Columns);
         stages |= heading.Phase == CopyPhase.Filling;
         if (!stages && !after.IsSameAs(_table.Schema))
             run.Edit.Redefine(after);
+
+        // The statements below match and move the stored text, whatever it means.
+        (before, after) = (CopyHeading.WithTypes(before, []), CopyHeading.WithTypes(after, []));
+        if (!stages && heading.Generated != _table.State.Setting(TableTypes.GeneratedSetting))
+            Configure(TableTypes.GeneratedSetting, heading.Generated ?? "");
 
         await StagedFiles.ChangeAsync(run, stages, ChangeAsync, stop);
         Configure(CopyHeading.Setting, (heading with { Removes = null, Checksum = null, IsRedefined = isRedefined && stages }).Write());
@@ -125,7 +130,7 @@ internal sealed class CopyChange(KeyedTables keyed, QueryRunner queries, CopySte
         var protocol = TableSubset.ProtocolFor(schema, _table.State.Protocol);
         LogAction[] definition = [new() { Protocol = protocol }, new() { MetaData = metadata }];
         var table = new TableSnapshot(_table.Log, new LogState().Apply(_table.Version, _table.State.Source!, definition));
-        return change with { Target = new(Name, table) { Files = change.Target.Files } };
+        return change with { Target = new(Name, table) { Files = change.Target.Files, Reads = change.Target.Reads } };
     }
 
     /// <summary>Rewrites the copy from its own rows, unless it only gains columns without a default.</summary>

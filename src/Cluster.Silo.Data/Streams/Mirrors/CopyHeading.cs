@@ -25,6 +25,9 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
     /// <summary>Whether the source announces each decimal that gains digits. A copy that 0.4.0 stored may have rounded instead.</summary>
     public bool FollowsDigits { get; init; }
 
+    /// <summary>The value for <see cref="TableTypes.GeneratedSetting"/>.</summary>
+    public string? Generated { get; init; }
+
     public CopyPhase Phase { get; init; }
 
     public string? Warning { get; init; }
@@ -48,6 +51,7 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
         new(copy.TakesChanges ? copy.Shape!.Layout : [], copy.TakesChanges ? copy.Shape!.Keys : 0)
         {
             FollowsDigits = true,
+            Generated = copy.TakesChanges && copy.Shape!.Generated.Count > 0 ? JsonSerializer.Serialize(copy.Shape.Generated.Keys) : null,
             Phase = copy.Phase,
             Warning = copy.Warning,
         };
@@ -55,9 +59,26 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
     public static CopyHeading? Parse(string? json) => string.IsNullOrEmpty(json) ? null : JsonSerializer.Deserialize<CopyHeading>(json);
 
     /// <exception cref="Formats.TableException">No table can have these columns.</exception>
-    public static TableSchema SchemaOf(DatabaseColumn[] columns, IReadOnlyList<string> partitionBy) => TableRecords.SchemaFor(
-        typeof(string[]), partitionBy, null,
-        TableFields.Of(columns.OrderBy(column => column.Number).Select(column => new SqlField(column.Name, column.Type))));
+    public static TableSchema SchemaOf(DatabaseColumn[] columns, IReadOnlyList<string> partitionBy)
+    {
+        var fields = TableFields.Of(columns.OrderBy(column => column.Number).Select(column => new SqlField(column.Name, column.Type)));
+        return WithTypes(TableRecords.SchemaFor(typeof(string[]), partitionBy, null, fields), columns);
+    }
+
+    /// <summary>Says what the text in each column means, which changes no file. A column that is not given is plain text.</summary>
+    public static TableSchema WithTypes(TableSchema schema, DatabaseColumn[] columns) => schema with
+    {
+        Columns =
+        [
+            .. from column in schema.Columns
+               let source = Array.Find(columns, one => one.Name == column.Name && column.Type == "string")
+               select column with
+               {
+                   DeclaredType = source?.Type is "UUID" or "TIME" ? source.Type : null,
+                   SourceType = source?.Type == "VARCHAR" ? source.SourceType : null,
+               },
+        ],
+    };
 
     public string Write() => JsonSerializer.Serialize(this, Compact);
 }

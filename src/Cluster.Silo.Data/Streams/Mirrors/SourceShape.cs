@@ -17,7 +17,8 @@ internal sealed record SourceShape(
     public IEnumerable<uint> Leaves => Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id);
 
     [JsonIgnore]
-    public DatabaseColumn[] Layout => Array.ConvertAll(Columns, one => new DatabaseColumn(one.Name, one.Type, one.Number, one.Default));
+    public DatabaseColumn[] Layout =>
+        Array.ConvertAll(Columns, one => new DatabaseColumn(one.Name, one.Type, one.Number, one.Default) { SourceType = one.SourceType });
 
     /// <summary>A column keeps the type that the user chose for it under an earlier name.</summary>
     /// <exception cref="ClusterException">A column cannot be read as the type that the user chose.</exception>
@@ -29,6 +30,7 @@ internal sealed record SourceShape(
             return new SourceColumn(read.Number, read.Column.Name, read.TypeId, TextRows.TypeOf(read.Column, chosen), read.Writer)
             {
                 Chosen = chosen,
+                SourceType = TextRows.SourceTypeOf(read.Column, chosen),
                 Cast = read.IsKey ? read.Cast : null,
                 IsPadded = TextRows.IsPadded(read.Column),
                 IsEnum = read.IsEnum,
@@ -49,6 +51,10 @@ internal sealed record SourceColumn(int Number, string Name, uint TypeId, string
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Chosen { get; init; }
+
+    /// <inheritdoc cref="DatabaseColumn.SourceType"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? SourceType { get; init; }
 
     /// <summary>For a column that was added after the snapshot, its value in the earlier rows.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
@@ -14,7 +15,12 @@ internal sealed record DatabaseRow(int Table, byte[] Values, string? Layout = nu
 /// <param name="Type">Its type in DuckDB.</param>
 /// <param name="Number">Its place in the table.</param>
 /// <param name="Default">For a column that was added after the snapshot, its value in the earlier rows.</param>
-internal sealed record DatabaseColumn(string Name, string Type, int Number, string? Default = null);
+internal sealed record DatabaseColumn(string Name, string Type, int Number, string? Default = null)
+{
+    /// <summary>Its type in PostgreSQL, if a table would store its values as text, and they are not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SourceType { get; init; }
+}
 
 /// <summary>The columns that are read from a table. The first <paramref name="Keys"/> of them are its primary key.</summary>
 internal sealed record TableLayout(DatabaseColumn[] Columns, int Keys);

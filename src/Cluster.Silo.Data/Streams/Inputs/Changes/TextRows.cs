@@ -39,6 +39,13 @@ internal sealed class TextRows(IEnumerable<Func<string, string?>> conversions)
         _ => "VARCHAR",
     };
 
+    /// <summary>See <see cref="Cluster.Streams.DatabaseColumn.SourceType"/>. A user who chooses VARCHAR asks for text.</summary>
+    public static string? SourceTypeOf(PostgresColumn column, string? chosen)
+    {
+        var isText = column is { Type: "text" or "character varying" or "bpchar" or "name", Details: "" };
+        return chosen is null && !isText && TypeOf(column, null) is "VARCHAR" or "UUID" or "TIME" ? column.Type + column.Details : null;
+    }
+
     /// <summary>Returns a function that gives the text for DuckDB, or null if the type cannot hold the value.</summary>
     public static Func<string, string?> ConversionOf(string type, bool isPadded, bool allowsInfinity) => type switch
     {

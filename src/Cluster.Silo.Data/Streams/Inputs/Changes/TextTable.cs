@@ -13,7 +13,10 @@ internal sealed class TextTable(DatabaseTable table, int number)
 
     public static TableLayout LayoutOf(ReplicatedTable catalog, DatabaseTable table) => new(
         Array.ConvertAll(catalog.Columns, read =>
-            new DatabaseColumn(read.Column.Name, TextRows.TypeOf(read.Column, table.ChosenFor(read.Column.Name)), read.Number)),
+            new DatabaseColumn(read.Column.Name, TextRows.TypeOf(read.Column, table.ChosenFor(read.Column.Name)), read.Number)
+            {
+                SourceType = TextRows.SourceTypeOf(read.Column, table.ChosenFor(read.Column.Name)),
+            }),
         catalog.Keys.Length);
 
     /// <summary>A query casts each value to its planned type, so it must not get the rows of a column that has another type now.</summary>

@@ -10,7 +10,11 @@ namespace Cluster.Silo.Streams.Inputs.Postgres;
 /// <param name="Quoted">Its name in SQL.</param>
 /// <param name="Type">Its type in SQL, without a length; for a domain, the base type.</param>
 /// <param name="Rounded">The type that rounds a value as the column does, and cuts no text.</param>
-internal sealed record PostgresColumn(string Name, string Quoted, string Type, string Rounded);
+internal sealed record PostgresColumn(string Name, string Quoted, string Type, string Rounded)
+{
+    /// <summary>What decides its comparisons besides its type: an enum's labels, or a collation that equates different texts.</summary>
+    public string Details { get; init; } = "";
+}
 
 /// <summary>A table as the server knows it. Only the server's own spelling of names gets into SQL.</summary>
 /// <param name="Quoted">Its name in SQL.</param>
@@ -27,11 +31,15 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
 
     private const string FindColumns = """
         WITH RECURSIVE columns AS (
-          SELECT attnum, attname, atttypid AS type, atttypmod AS length FROM pg_attribute
+          SELECT attnum, attname, atttypid AS type, atttypmod AS length, attcollation FROM pg_attribute
           WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped
-          UNION ALL SELECT attnum, attname, typbasetype, typtypmod FROM columns JOIN pg_type ON oid = type WHERE typtype = 'd')
+          UNION ALL SELECT attnum, attname, typbasetype, typtypmod, attcollation
+          FROM columns JOIN pg_type ON oid = type WHERE typtype = 'd')
         SELECT attname, quote_ident(attname), format_type(type, -1),
-          format_type(type, CASE WHEN typcategory IN ('N', 'D', 'T') THEN length ELSE -1 END)
+          format_type(type, CASE WHEN typcategory IN ('N', 'D', 'T') THEN length ELSE -1 END),
+          concat((SELECT ' ENUM(' || string_agg('''' || replace(enumlabel, '''', '''''') || '''', ', ' ORDER BY enumsortorder) || ')'
+              FROM pg_enum WHERE enumtypid IN (type, typelem)),
+            (SELECT ' COLLATE ' || quote_ident(collname) FROM pg_collation c WHERE c.oid = attcollation AND NOT collisdeterministic))
         FROM columns JOIN pg_type ON oid = type WHERE typtype <> 'd' ORDER BY attnum
         """;
 
@@ -66,7 +74,8 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
                 return null;
 
             var columns = await connection.QueryAsync(FindColumns, [quoted], cancellationToken);
-            return new(quoted, columns.ConvertAll(row => new PostgresColumn($"{row[0]}", $"{row[1]}", $"{row[2]}", $"{row[3]}")));
+            return new(quoted, columns.ConvertAll(
+                row => new PostgresColumn($"{row[0]}", $"{row[1]}", $"{row[2]}", $"{row[3]}") { Details = $"{row[4]}" }));
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InvalidName)
         {

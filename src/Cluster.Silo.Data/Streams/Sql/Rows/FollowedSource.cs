@@ -1,5 +1,6 @@
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Sql.Planning;
+using Cluster.Sql.Protocol;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Sql.Rows;
@@ -21,8 +22,17 @@ internal sealed class FollowedSource(int number, SqlSource source, DatabaseTable
 
     public ClosingWindows? Watermark { get; set; }
 
-    /// <summary>The columns that are read as text, and that PostgreSQL compares in another way.</summary>
-    public string[] ConvertedColumns { get; init; } = [];
+    /// <summary>For PostgreSQL, the generated columns, which the log lacks.</summary>
+    public string[] Generated { get; init; } = [];
+
+    /// <summary>The columns for <see cref="PlanningSession.Declare"/>.</summary>
+    public ResultColumn[] Columns =>
+    [
+        .. from column in source.Columns
+           let read = table?.Layout?.Columns.Single(one => one.Name == column.Name)
+           select new ResultColumn(column.Name, column.Type) { SourceType = column.Type == FileColumn.Text ? read?.SourceType : null },
+        .. Generated.Select(ResultColumn.Generated),
+    ];
 
     public HashSet<string> UsedColumns { get; } = [];
 

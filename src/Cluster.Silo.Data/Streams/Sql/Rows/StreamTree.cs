@@ -45,7 +45,7 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
         {
             var source = sources[(int)table["function"]!["children"]![0]!.IntegerValue()!];
             Array.ForEach(source.Source.Columns, column => Repeatable.CheckName(column.Name));
-            var declared = session.Declare(source.Name, [.. source.Source.Columns.Select(one => new ResultColumn(one.Name, one.Type))]);
+            var declared = session.Declare(source.Name, source.Columns);
             (declared["alias"], declared["column_name_alias"]) = (PartitionedTable.AliasOf(table), table["column_name_alias"]!.DeepClone());
             table.ReplaceWith(declared);
         }

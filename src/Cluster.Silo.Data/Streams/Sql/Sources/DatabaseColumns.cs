@@ -66,11 +66,7 @@ internal sealed class DatabaseColumns(SourceColumns columns, IConfiguration conf
         StreamPlanner.CheckUnique(fields.Select(column => column.Name), "source", "Rename one in PostgreSQL.");
         return new(number, source with { Name = table.Name, Columns = fields }, table with { Layout = layout })
         {
-            ConvertedColumns =
-            [
-                .. fields.Except(table.Types).Where(column => column.Type == "VARCHAR").Select(column => column.Name)
-                    .Where(name => found.Table.Column(name).Type is not ("text" or "character varying" or "bpchar" or "bytea" or "json")),
-            ],
+            Generated = [.. found.Generated.Keys],
         };
     }
 }

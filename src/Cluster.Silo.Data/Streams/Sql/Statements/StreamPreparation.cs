@@ -90,8 +90,6 @@ internal sealed class StreamPreparation(
             ? await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero)
             : null;
         attempt.Warnings.AddRange(merged?.Warnings ?? session.Warnings);
-        attempt.Warnings.AddRange(sources.SelectMany(source => source.ConvertedColumns.Intersect(source.UsedColumns).Select(
-            column => $"The column {column} of {source.Source.Name} is read as text, and sorts and compares as text.")));
         if (keyed is { KeepsEvents: true })
         {
             attempt.Warnings.Add(

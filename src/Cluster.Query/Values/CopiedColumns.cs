@@ -1,0 +1,71 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+using static Cluster.Query.TableUses;
+
+namespace Cluster.Query;
+
+/// <summary>Keeps a query from treating the columns of a copy as their text. See <see cref="SourceType"/>.</summary>
+internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery query, TableUses uses, List<DuckDBParameter> parameters)
+{
+    /// <summary>Returns the text to run, which differs only for a <see cref="SourceType.Request"/>.</summary>
+    /// <exception cref="QueryException">The query must not run.</exception>
+    public string Check(WorkerRequest request, string text, QueryTables tables, HashSet<string> warnings)
+    {
+        // The silo that split a query has checked it.
+        var copies = request.IsTree || query.Tree is null ? [] : query.Tables.Select(CatalogTables.Find).OfType<PinnedTable>().ToList();
+        var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table" or "histogram");
+        var read = copies.SelectMany(ColumnsOf).Where(one => one.SourceType is not null && (hidesTables || MayRead(one))).ToList();
+        if (read.Count == 0)
+            return text;
+
+        var root = QueryTree.Root(query.Tree!);
+        var described = Text(root["from_table"], "show_type") == "DESCRIBE" ? root["from_table"]!["query"] as JsonObject : null;
+        var isRequest = described is not null && text.EndsWith(SourceType.Request, StringComparison.Ordinal);
+        if (described is not null && !isRequest)
+            return text;
+
+        var types = new TargetTypes(database, tables, text, parameters);
+        var check = new SourceTypeCheck(
+            node => CatalogTables.Find(Text(node, "table_name") ?? "") is { } table ? ColumnsOf(table) : types.Describe(node));
+        var refusal = QueryTree.IsAnalysable(query.Tree!) ? check.Follow(described ?? root) : null;
+        if (isRequest)
+            return WithSourceTypes(text, check, CatalogTables.Find(Text(described!["from_table"], "table_name") ?? "")?.Generated ?? []);
+
+        if (refusal is not null)
+            throw new QueryException(refusal);
+
+        if ((hidesTables || !check.IsComplete) && read.Find(column => !column.IsGenerated) is { } doubtful)
+        {
+            // A fault in the query can be the cause, so its error goes first.
+            CatalogTables.Create(database, query.Tables, columns: null);
+            if (Text(root["from_table"], "type") != "SHOW_REF")
+                ResultColumns.Of(database, text, parameters);
+
+            throw new QueryException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
+        }
+
+        var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
+        var lacking = read.Where(column => column.IsGenerated && uses.HasStar).Select(column => SourceType.Missing(column.Name));
+        warnings.UnionWith(lacking.Concat(output is { Format: null, Into: [] } ? check.Warnings : []));
+        return text;
+    }
+
+    private static IEnumerable<ResultColumn> ColumnsOf(PinnedTable table) =>
+        table.Columns.Concat(table.Generated.Select(ResultColumn.Generated));
+
+    private static string WithSourceTypes(string describe, SourceTypeCheck check, string[] generated)
+    {
+        var types = check.Shown.Select(column => check.IsComplete && column.Type is { } type ? SqlText.Quoted(type.Described) : "NULL");
+        return $"""
+            SELECT column_name, coalesce(([{string.Join(", ", types)}]::VARCHAR[])[row_number() OVER ()], column_type) AS column_type
+            FROM ({describe})
+            UNION ALL SELECT unnest({Database.List(generated)}::VARCHAR[]), {SqlText.Quoted(SourceType.Generated.Described)}
+            """;
+    }
+
+    /// <summary>A table's name or alias can stand for its whole row, and a natural join names no columns.</summary>
+    private bool MayRead(ResultColumn column) => uses.MayRead(column.Name) || query.Tree!.Contains("\"NATURAL\"", StringComparison.Ordinal)
+        || uses.Sources.Any(node => uses.UsesWhole(Text(node, "alias") is { Length: > 0 } alias ? alias : NameOf(node) ?? "?"));
+}

@@ -1,0 +1,50 @@
+using Cluster.Shared;
+
+namespace Cluster.Sql.Protocol;
+
+/// <summary>The PostgreSQL type of a column whose values are held as PostgreSQL's text, which sorts and compares in another way.</summary>
+/// <param name="Text">Its name, and for an enum its labels in order, as in <c>size[] ENUM('small', 'large')</c>. Tables store it.</param>
+internal sealed record SourceType(string Text)
+{
+    /// <summary>Ends a DESCRIBE that asks for these types. The type of such a column is then <see cref="Described"/>.</summary>
+    public const string Request = "\n/*cluster source types*/";
+
+    /// <summary>Stands for the type of a generated column, which PostgreSQL does not log. Only its name is known.</summary>
+    public static readonly SourceType Generated = new("GENERATED");
+
+    private const string Prefix = "the text of ";
+
+    /// <summary>The types whose equal values have the same text.</summary>
+    private static readonly string[] Canonical =
+    [
+        "boolean", "smallint", "integer", "bigint", "oid", "text", "character varying", "name", "\"char\"", "uuid", "bytea", "money",
+        "date", "time without time zone", "time with time zone", "timestamp without time zone", "timestamp with time zone", "inet", "cidr",
+        "macaddr", "macaddr8", "\"bit\"", "bit varying", "pg_lsn", "int4range", "int8range", "daterange", "tsrange", "tstzrange",
+    ];
+
+    public string Name { get; } = SqlToken.Read(Text).FirstOrDefault(token => token.Text == "ENUM") is { Start: > 0 } labels
+        ? Text[..(labels.Start - 1)]
+        : Text;
+
+    public string Described => Prefix + Text;
+
+    /// <summary>The type of an array's elements; null for other types.</summary>
+    public SourceType? Element => Name.EndsWith("[]", StringComparison.Ordinal) ? new(Text.Remove(Name.Length - 2, 2)) : null;
+
+    public bool IsEnum => Name != Text && Element is null;
+
+    public bool IsJson => Name is "json" or "jsonb";
+
+    public bool IsCaseless => Name.Split('.')[^1] == "citext";
+
+    /// <summary>Whether the text can stand for the value as a key of groups and joins.</summary>
+    public bool HasOneSpelling => Element?.HasOneSpelling ?? (IsEnum || Canonical.Contains(Name));
+
+    public IEnumerable<string> Labels => SqlToken.Read(Text).Where(token => token.Kind == SqlTokenKind.Literal).Select(one => one.Value);
+
+    /// <summary>Reads a type of a description; null if it is one of DuckDB's.</summary>
+    public static SourceType? Parse(string type) => type.StartsWith(Prefix, StringComparison.Ordinal) ? new(type[Prefix.Length..]) : null;
+
+    public static string Missing(string column) => $"The column {column} is generated, and PostgreSQL does not log it, so it is not here. "
+        + "Compute it in the query, or in a view.";
+}

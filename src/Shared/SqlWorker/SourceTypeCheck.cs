@@ -1,0 +1,46 @@
+using System.Text.Json.Nodes;
+
+namespace Cluster.Sql.Protocol;
+
+/// <summary>Finds the columns with a <see cref="SourceType"/> that a query would treat as their text.</summary>
+/// <param name="columnsOf">The columns of a table in FROM, and after them its generated ones; null if they are unknown.</param>
+internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>?> columnsOf)
+{
+    private readonly List<FileColumn> _columns = [];
+
+    /// <summary>Whether the check has understood the whole query.</summary>
+    public bool IsComplete { get; private set; }
+
+    /// <inheritdoc cref="ColumnFlow.ShownTypes"/>
+    public IReadOnlyList<(string Name, SourceType? Type)> Shown { get; private set; } = [];
+
+    /// <summary>For a result that is stored or kept up to date, whose columns no longer have these types.</summary>
+    public IEnumerable<string> Warnings => Shown.Where(column => column.Type is not null).Select(column =>
+        $"The column {column.Name} of the result is text, and no longer sorts or compares as PostgreSQL's {column.Type!.Name}.");
+
+    public static string Refusal(string column, SourceType type, string verb) => type == SourceType.Generated
+        ? SourceType.Missing(column)
+        : $"The column {column} has the type {type.Name} in PostgreSQL, and only its text is here, so it is not supported to {verb}. "
+            + $"To work with that text, write {SqlText.Identifier(column)}::VARCHAR. The database postgresql supports more of its type.";
+
+    /// <summary>Returns why the query must not run, or null.</summary>
+    public string? Follow(JsonObject query)
+    {
+        var flow = new ColumnFlow(ColumnsOf, _ => true, null) { ChecksSourceTypes = true };
+        IsComplete = flow.Follow(query);
+        Shown = flow.ShownTypes;
+        var used = _columns.Find(column => column.WrongUse is not null);
+        return used is null ? null : Refusal(used.Name, used.SourceType!, used.WrongUse!);
+    }
+
+    private List<FileColumn>? ColumnsOf(JsonObject table)
+    {
+        var columns = columnsOf(table)?.Select(column =>
+            new FileColumn(column.Name, new SqlType(column.Type), isInferred: column.SourceType is not null)
+            {
+                SourceType = column.SourceType is { } type ? new(type) : null,
+            }).ToList();
+        _columns.AddRange(columns ?? []);
+        return columns;
+    }
+}
