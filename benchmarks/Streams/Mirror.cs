@@ -203,8 +203,9 @@ internal sealed class Mirror(NpgsqlDataSource shop, ClusterClient cluster, strin
     private Task<SqlStatementResult> ExecuteAsync(string statement) =>
         cluster.Sql.ExecuteAsync(SqlQuery.FromText(statement), cancellationToken);
 
-    private async Task<string> QueryCopyAsync(string sql) =>
-        (await cluster.Sql.QueryAsync<string>(SqlQuery.FromText(sql), cancellationToken))[0];
+    /// <summary>Also reads a copy during its snapshot.</summary>
+    private async Task<string> QueryCopyAsync(string sql) => (await cluster.Sql.QueryAsync<string>(
+        SqlQuery.FromText(sql.Replace("FROM ", "FROM stale.", StringComparison.Ordinal)), cancellationToken))[0];
 
     private async Task<string> QueryAsync(NpgsqlDataSource database, string sql)
     {

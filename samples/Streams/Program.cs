@@ -28,8 +28,9 @@ for (long seen = -1; !stopping.IsCancellationRequested; await Task.WhenAny(Task.
     var status = await stream.GetStatusAsync();
     if (status.Events != seen)
     {
+        // With stale, the query also answers while the stream is still reading a large file.
         var top = await cluster.Sql.QueryAsync<(string Word, long Count)>(
-            $"SELECT key, value FROM sample_words ORDER BY value DESC, key LIMIT 5");
+            $"SELECT key, value FROM stale.sample_words ORDER BY value DESC, key LIMIT 5");
         Console.WriteLine($"{status.Events,8:N0} lines: {string.Join(", ", top.Select(word => $"{word.Word} {word.Count:N0}"))}");
         seen = status.Events;
     }

@@ -13,10 +13,22 @@ public static class Eventually
     public static async Task TrueAsync(Func<Task<bool>> condition, Func<string> what)
     {
         using var limit = new CancellationTokenSource(Limit);
-        while (!await condition())
+        while (!await IsTrueAsync())
         {
             Assert.False(limit.IsCancellationRequested, $"Timed out after {Limit} waiting until {what()}.");
             await Task.Delay(TimeSpan.FromMilliseconds(20));
+        }
+
+        async Task<bool> IsTrueAsync()
+        {
+            try
+            {
+                return await condition();
+            }
+            catch (Exception e) when (IsStale(e) && !limit.IsCancellationRequested)
+            {
+                return false;
+            }
         }
     }
 
@@ -26,14 +38,26 @@ public static class Eventually
         using var limit = new CancellationTokenSource(Limit);
         while (true)
         {
-            var found = await find();
-            if (isRight(found))
-                return found;
-            if (limit.IsCancellationRequested)
-                Assert.Fail($"Timed out after {Limit} waiting for a matching value; the last was {ArgumentFormatter.Format(found)}.");
+            try
+            {
+                var found = await find();
+                if (isRight(found))
+                    return found;
+                if (limit.IsCancellationRequested)
+                    Assert.Fail($"Timed out after {Limit} waiting for a matching value; the last was {ArgumentFormatter.Format(found)}.");
+            }
+            catch (Exception e) when (IsStale(e) && !limit.IsCancellationRequested)
+            {
+                // The view or copy has no value yet.
+            }
+
             await Task.Delay(TimeSpan.FromMilliseconds(20));
         }
     }
 
     public static Task TrueAsync(Func<bool> condition, string what) => TrueAsync(() => Task.FromResult(condition()), what);
+
+    /// <summary>Whether a read failed because its view or copy is incomplete or blocked, which may pass.</summary>
+    public static bool IsStale(Exception failure) =>
+        failure is not XunitException && failure.Message.Contains("use the name stale.", StringComparison.Ordinal);
 }

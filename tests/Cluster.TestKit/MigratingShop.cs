@@ -36,9 +36,11 @@ internal sealed class MigratingShop(string server, int seed)
         return Write(names, rows);
     }
 
+    /// <summary>Reads a subquery, or a copy even if it is stale.</summary>
     public static async Task<(string Rows, string Warnings)> ReadCopyAsync(ClusterSql sql, string table)
     {
-        var copy = await sql.QueryAsync(SqlQuery.FromText($"SELECT COLUMNS(*)::VARCHAR FROM {table}"));
+        var source = table.StartsWith('(') ? table : $"stale.{table}";
+        var copy = await sql.QueryAsync(SqlQuery.FromText($"SELECT COLUMNS(*)::VARCHAR FROM {source}"));
         return (Write(copy.Columns.Select(column => column.Name), copy.Rows), string.Join(' ', copy.Warnings));
     }
 

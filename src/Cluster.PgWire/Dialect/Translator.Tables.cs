@@ -79,6 +79,9 @@ internal sealed partial class Translator
         if (DialectReader.IsString(_reader.Next) && _reader.String() is var path)
             return File(SqlText.Quoted(path), Path.GetFileName(path).Split('.')[0], alias);
 
+        if (_reader.Take("stale", ".") && _reader.Name() is var stale)
+            return Source($"stale.{SqlText.Identifier(stale)}", stale, alias);
+
         var (isQualified, name) = (_reader.Peek(1) == ".", _reader.TableName());
         if (_reader.Next == "." || (name.StartsWith("pg_", StringComparison.Ordinal) && CatalogDefinitions.Has(name)))
             throw Refusal($"{name} in this statement");

@@ -126,12 +126,14 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         var start = Start(table);
 
         // Tables become temporary views. Unreported, temp.sales would have only the files that other uses of sales need.
-        var isInCatalog = $"{parts[0]}.{parts[1]}".ToUpperInvariant() is "." or ".MAIN" or ".PUBLIC" or ".TEMP" or "TEMP.MAIN";
+        var schema = $"{parts[0]}.{parts[1]}".ToUpperInvariant();
+        var isInCatalog = schema is "." or ".MAIN" or ".PUBLIC" or ".STALE" or ".TEMP" or "TEMP.MAIN";
         return new QueryName(start is null ? null : RangeOf(Token().Match(text, start.Value)), [path])
         {
             Table = isInCatalog && IsPlain(parts[2]) ? parts[2] : null,
             IsRelative = path != name,
             IsQualified = name != parts[2],
+            AllowsStale = schema == ".STALE",
             HasAlias = Text(table, "alias") != "",
             Keyword = RangeOf(KeywordBefore().Match(text, start ?? 0).Groups["word"]),
             IsDescribed = IsDescribed(table),

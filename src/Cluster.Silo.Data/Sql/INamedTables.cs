@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Silo.Tables;
 
 namespace Cluster.Silo.Sql;
@@ -7,10 +8,13 @@ internal interface INamedTables
 {
     /// <summary>Null when there is no such table.</summary>
     /// <exception cref="ClusterException">It cannot be read.</exception>
-    Task<NamedTable?> ReadAsync(string name, CancellationToken cancellationToken);
+    /// <exception cref="TableException">It is stale, and that is not allowed.</exception>
+    Task<NamedTable?> ReadAsync(string name, bool allowsStale, CancellationToken cancellationToken);
 
-    /// <summary>Returns why a table that a stream keeps up to date may be out of date, or null.</summary>
-    Task<string?> FindWarningAsync(string name, TableSnapshot table, CancellationToken cancellationToken);
+    /// <summary>Reads a table that a stream may keep up to date, again while it fills. Also returns why it may be out of date.</summary>
+    /// <exception cref="TableException">It is stale, and that is not allowed.</exception>
+    Task<(TableSnapshot Table, string? Warning)> ReadTableAsync(
+        string name, bool allowsStale, Func<Task<TableSnapshot>> read, CancellationToken cancellationToken);
 }
 
 /// <summary>A table as JSON lines, with its columns as <c>read_json</c> takes them.</summary>

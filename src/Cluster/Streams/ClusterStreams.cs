@@ -51,11 +51,17 @@ public sealed class ClusterStreams
     }
 
     /// <summary>Reads all rows of a view, in no particular order. To filter or join them, use <c>cluster.Sql</c>.</summary>
+    /// <remarks>
+    /// Waits up to 15 seconds for a new stream to read its sources to their ends. A name such as <c>stale.totals</c> reads the rows
+    /// at once, even if they are incomplete or a fault has stopped the stream.
+    /// </remarks>
     /// <typeparam name="T">
     /// The view's row type, a type with a subset of its properties, or <see cref="System.Text.Json.JsonElement"/>.
     /// </typeparam>
     /// <exception cref="StreamNotFoundException">No stream has a view with this name.</exception>
-    /// <exception cref="ClusterException">The view's rows exceed 64 MiB, or one of its functions threw an exception.</exception>
+    /// <exception cref="ClusterException">
+    /// The view is incomplete, a fault has stopped its stream, its rows exceed 64 MiB, or one of its functions threw an exception.
+    /// </exception>
     public async Task<IReadOnlyList<T>> ReadViewAsync<T>(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

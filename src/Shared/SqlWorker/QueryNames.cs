@@ -29,6 +29,9 @@ internal sealed record QueryName(TextRange? Place, IReadOnlyList<string> Paths)
 
     public bool IsQualified { get; init; }
 
+    /// <summary>Whether it has the schema <c>stale</c>, and so accepts a copy or view that is incomplete or blocked.</summary>
+    public bool AllowsStale { get; init; }
+
     public bool HasAlias { get; init; }
 
     /// <summary>Where FROM must go before a subquery or an alias can follow: after DESCRIBE or SUMMARIZE, or instead of TABLE.</summary>

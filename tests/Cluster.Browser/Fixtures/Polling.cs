@@ -23,7 +23,7 @@ internal static class Polling
 
                 last = $"the last answer was {(answer is IEnumerable<object> items ? string.Join('\n', items) : answer)}";
             }
-            catch (HttpRequestException e)
+            catch (Exception e) when (e is HttpRequestException || Eventually.IsStale(e))
             {
                 last = e.Message;
             }

@@ -52,6 +52,28 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
         Assert.Equal("42P01", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync(Cancel))).SqlState);
     }
 
+    [LongTheory]
+    [InlineData("cluster")]
+    [InlineData("postgresql")]
+    public async Task View_BehindABadEvent_AnswersOnlyAsStale(string database)
+    {
+        var file = Path.Combine(postgres.Cluster.Folder, $"held-{database}.jsonl");
+        await File.WriteAllTextAsync(file, "{\"n\":1}\nbad\n", Cancel);
+        await using var own = await postgres.ConnectAsync();
+        await using var reader = await postgres.ConnectAsync(options: $"Database={database}");
+        await using var create = new NpgsqlCommand($"CREATE STREAM held AS FROM follow('{file}', columns = {{n: 'INT'}})", own);
+        await using var drop = new NpgsqlCommand("DROP STREAM held", own);
+        await using var read = new NpgsqlCommand("SELECT n FROM held", reader);
+        await using var readStale = new NpgsqlCommand("SELECT held.n FROM stale.held", reader);
+        await create.ExecuteNonQueryAsync(Cancel);
+
+        await Eventually.GivesAsync(() => readStale.ExecuteScalarAsync(Cancel), n => n is 1);
+        var failure = await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync(Cancel));
+        await drop.ExecuteNonQueryAsync(Cancel);
+
+        Assert.Contains("use the name stale.held", failure.Message, StringComparison.Ordinal);
+    }
+
     [LongFact]
     public Task Query_SplitOverSilos_KeepsItsParametersAndTypes() => CheckAsync("split", postgres.Cluster.Url);
 

@@ -53,8 +53,8 @@ public sealed class DatabaseStreamFaultTests
             for (var seen = new HashSet<string?>(); seen.Count < 4; await Task.Delay(200, Token))
             {
                 await shop.ChangeAsync();
-                await VersionAsync("SELECT line FROM lines, range(n)");
-                var version = await VersionAsync("SELECT line FROM live, range(n)");
+                await VersionAsync("SELECT line FROM stale.lines, range(n)");
+                var version = await VersionAsync("SELECT line FROM stale.live, range(n)");
                 if (fault.IsCompleted)
                     seen.Add(version);
             }

@@ -69,15 +69,16 @@ public sealed class KafkaTests(StreamSilos cluster)
         foreach (var name in Recreated)
             await Eventually.GivesAsync(() => cluster.Streams.Get(name).GetStatusAsync(Ended), status => status.HeldAt is not null);
 
-        await ShowsAsync(2);
+        await ShowsAsync(2, "stale.");
         await EachAsync("SKIP");
         await ShowsAsync(222);
         await Task.WhenAll(Recreated.Select(name => sql.RunAsync($"DROP STREAM {name}")));
 
         Task EachAsync(string action) => Task.WhenAll(Recreated.Select(name => sql.RunAsync($"ALTER STREAM {name} {action}")));
 
-        Task ShowsAsync(int total) => Task.WhenAll(
-            sql.BecomesAsync("FROM recreated_sql", $"{total}"), cluster.ShowsAsync("recreated_typed", new Takings("a", total)));
+        Task ShowsAsync(int total, string schema = "") => Task.WhenAll(
+            sql.BecomesAsync($"FROM {schema}recreated_sql", $"{total}"),
+            cluster.ShowsAsync($"{schema}recreated_typed", new Takings("a", total)));
 
         Task ProduceAsync(params int[] prices) => Task.WhenAll(Enumerable.Range(0, 2).Select(partition =>
             kafka.ProduceAllAsync("numbers", partition, [.. prices.Select(price => $$"""{"shop":"a","price":{{price}}}""")])));

@@ -7,6 +7,7 @@ using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 
@@ -43,14 +44,19 @@ internal sealed class PipelineTables(
             var warnings = new HashSet<string>();
             foreach (var (source, (_, settings)) in plan.Root.Sources().Index().Where(source => source.Item.Settings.Table is not null))
             {
-                var key = (settings.Table!.ToUpperInvariant(), settings.Version);
-                var table = pinned[key] = pinned.GetValueOrDefault(key)
-                    ?? await catalog.ReadAsync(settings.Table, settings.Version, cancellationToken);
+                var (name, allowsStale) = Staleness.Parse(settings.Table!);
+                var key = (name.ToUpperInvariant(), settings.Version);
+                var (table, warning) = streams is null || settings.Version is not null
+                    ? (await ReadAsync(), null)
+                    : await streams.ReadTableAsync(name, allowsStale, ReadAsync, cancellationToken);
+                pinned[key] = table;
                 (schemas[source], files[source]) = (table.Schema, await PinAsync(table, source, cancellationToken));
-                TableBinding.Check(settings.Table, schemas[source], RecordOf(code.Sources[source]));
-                var isWatched = streams is not null && settings.Version is null;
-                if (isWatched && await streams!.FindWarningAsync(settings.Table, table, cancellationToken) is { } warning)
+                TableBinding.Check(name, schemas[source], RecordOf(code.Sources[source]));
+                if (warning is not null)
                     warnings.Add(warning);
+
+                async Task<TableSnapshot> ReadAsync() =>
+                    pinned.GetValueOrDefault(key) ?? await catalog.ReadAsync(name, settings.Version, cancellationToken);
             }
 
             if (write is not null && schemas.Count == 0

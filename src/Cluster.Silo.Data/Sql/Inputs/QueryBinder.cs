@@ -18,7 +18,7 @@ namespace Cluster.Silo.Sql.Inputs;
 internal sealed record BoundQuery(
     SqlQuestion Question, OrderedDictionary<string, SqlQuestion> Views, IReadOnlyList<NamedTable> StreamViews, string Notes)
 {
-    public IReadOnlyList<string?> TableWarnings { get; init; } = [];
+    public IReadOnlyList<string> TableWarnings { get; init; } = [];
 
     /// <summary>
     /// The warnings of its views and tables. The views that 0.4.0 stored for the database postgresql have the form below, and lack the
@@ -45,12 +45,14 @@ internal sealed class QueryBinder
 
     private readonly QueryInputs _inputs = new();
     private readonly Dictionary<string, NamedTable?> _streamViews = new(StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<string> _checkedViews = new(StringComparer.OrdinalIgnoreCase);
     private readonly OrderedDictionary<string, SqlQuestion> _views = [];
     private readonly QueryWorkers _workers;
     private readonly TableCatalog _catalog;
     private readonly INamedTables? _streams;
     private readonly StoreListing _listing;
     private readonly TableInputs _tables;
+    private readonly TableChecks _checks;
     private IReadOnlyList<CatalogEntry>? _entries;
     private SqlMoment? _moment;
     private string? _opaque;
@@ -60,6 +62,7 @@ internal sealed class QueryBinder
     {
         (_workers, _catalog, _streams) = (workers, catalog, streams);
         (_listing, _tables) = (new StoreListing(stores, _inputs), new TableInputs(logs));
+        _checks = new TableChecks(logs, streams);
     }
 
     /// <summary>Evaluates an expression for a point in time.</summary>
@@ -88,7 +91,7 @@ internal sealed class QueryBinder
     {
         (_moment, _tables.Versions) = (question.Moment, question.Moment?.Versions);
         _tables.TimeOf = time => TimeOfAsync(_workers, question with { Text = time }, cancellationToken);
-        var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
+        var text = await BindAsync(question.Text, names, new Scope([], [], false, false), cancellationToken).ConfigureAwait(false);
         var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
         var readsStores = _inputs.Files.Count + _inputs.Tables.Count > 0;
 
@@ -102,8 +105,7 @@ internal sealed class QueryBinder
             [.. _streamViews.Values.OfType<NamedTable>()],
             notes)
         {
-            TableWarnings = _streams is null ? [] : await Task.WhenAll(
-                _tables.Current.Select(use => _streams.FindWarningAsync(use.Name, use.Table, cancellationToken))).ConfigureAwait(false),
+            TableWarnings = [.. _checks.Warnings],
         };
     }
 
@@ -113,14 +115,14 @@ internal sealed class QueryBinder
         _opaque ??= found.Opaque;
         await RefuseTableListsAsync(found, cancellationToken).ConfigureAwait(false);
         var (edits, local) = (new Dictionary<TextRange, string>(), new List<QueryName>());
-        foreach (var name in found.Names)
+        foreach (var name in found.Names.Select(scope.Apply))
         {
             var entry = await FindAsync(name.Table, cancellationToken).ConfigureAwait(false);
             if (name.At is not null && entry?.Location is null)
                 throw new TableException($"{name.Table ?? name.Paths[0]} is not a table, and only tables have versions. Remove AT.");
 
             var isOtherSource = entry is null && !found.Defined.Contains(name.Table, StringComparer.OrdinalIgnoreCase);
-            if (isOtherSource && !IsDescribed(name) && _moment is { ReadsOnlyTables: true })
+            if (isOtherSource && !name.IsDescribed && _moment is { ReadsOnlyTables: true })
             {
                 throw new TableException(
                     $"Under REPEATABLE READ, only a block's first query can read {name.Table ?? name.Paths[0]}, because a file or a "
@@ -129,7 +131,8 @@ internal sealed class QueryBinder
 
             if (entry?.ViewSql is not null)
             {
-                var inner = new Scope([.. scope.Views, entry.Name], [.. scope.Defined, .. found.Defined], IsDescribed(name));
+                var inner = new Scope(
+                    [.. scope.Views, entry.Name], [.. scope.Defined, .. found.Defined], name.IsDescribed, name.AllowsStale);
                 Replace(edits, name, $"({await ViewAsync(entry, inner, cancellationToken).ConfigureAwait(false)}\n)", name.Table);
             }
             else if (entry is not null)
@@ -137,8 +140,8 @@ internal sealed class QueryBinder
                 // Under its own name, a table in a view could be hidden by a WITH of the query around the view.
                 var renames = name.At is not null || name.IsQualified || scope.Views.Length > 0
                     || !SqlText.IsSameName(name.Table, entry.Name);
-                var table = await _tables.AddAsync(entry, name with { IsDescribed = IsDescribed(name) }, renames, cancellationToken)
-                    .ConfigureAwait(false);
+                await _checks.RunAsync(entry, name, _tables, cancellationToken).ConfigureAwait(false);
+                var table = await _tables.AddAsync(entry, name, renames, cancellationToken).ConfigureAwait(false);
                 Replace(edits, name, renames ? $"\"{table}\"" : null, name.Table);
             }
             else if (name.Paths.Any(StorePaths.IsStorePath))
@@ -158,6 +161,10 @@ internal sealed class QueryBinder
             {
                 throw new TableException($"The view {scope.Views[^1]} reads {name.Paths[0]}, which WITH also defines. Rename it in WITH.");
             }
+            else if (name is { AllowsStale: true, IsQualified: true, Table: { } view } && _streamViews.GetValueOrDefault(view) is not null)
+            {
+                Replace(edits, name, $"temp.main.\"{view}\"", view);
+            }
         }
 
         // A query over stores runs in another directory, and a view has that of its author.
@@ -170,8 +177,6 @@ internal sealed class QueryBinder
             bound.Remove(place.Start, place.Length).Insert(place.Start, replacement);
 
         return bound.ToString();
-
-        bool IsDescribed(QueryName name) => scope.IsDescribed || name.IsDescribed;
     }
 
     private static string Literal(IReadOnlyList<string> paths) =>
@@ -211,10 +216,18 @@ internal sealed class QueryBinder
         }
     }
 
-    private async Task<bool> IsStreamViewAsync(QueryName name, CancellationToken cancellationToken) =>
-        name.Table is { } table && Ascii.IsValid(table) && _streams is not null
-        && (_streamViews[table] = _streamViews.GetValueOrDefault(table)
-            ?? await _streams.ReadAsync(table, cancellationToken).ConfigureAwait(false)) is not null;
+    private async Task<bool> IsStreamViewAsync(QueryName name, CancellationToken cancellationToken)
+    {
+        if (name.Table is not { } table || !Ascii.IsValid(table) || _streams is null)
+            return false;
+
+        var allowsStale = name.AllowsStale || name.IsDescribed;
+        var isFirstCheck = !allowsStale && _checkedViews.Add(table);
+        if (isFirstCheck || _streamViews.GetValueOrDefault(table) is null)
+            _streamViews[table] = await _streams.ReadAsync(table, allowsStale, cancellationToken).ConfigureAwait(false);
+
+        return _streamViews[table] is not null;
+    }
 
     private static string WithFixedTime(CatalogEntry view, DateTimeOffset now)
     {
@@ -276,6 +289,10 @@ internal sealed class QueryBinder
         $"A query over stores, tables or views cannot call {_opaque}. Name each table in FROM, and give each path as a string literal "
         + "or a named parameter.");
 
-    /// <summary>The context of a query: its enclosing views, the visible WITH names, and whether it is inside a DESCRIBE.</summary>
-    private sealed record Scope(string[] Views, string[] Defined, bool IsDescribed);
+    /// <summary>The context of a query: its enclosing views, the visible WITH names, and how the query around it uses it.</summary>
+    private sealed record Scope(string[] Views, string[] Defined, bool IsDescribed, bool AllowsStale)
+    {
+        public QueryName Apply(QueryName name) =>
+            name with { IsDescribed = IsDescribed || name.IsDescribed, AllowsStale = AllowsStale || name.AllowsStale };
+    }
 }

@@ -88,6 +88,10 @@ internal sealed class StreamGrain(
             ? new StreamLocation(
                 plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State,
                 record.Rewound ?? record.Watermarks)
+            {
+                IsFilling = record.IsFilling,
+                HasFault = record.Phase == StreamPhase.Failed || (IsRunning && IsBlocked(_cluster)),
+            }
             : null);
 
     public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
@@ -148,7 +152,7 @@ internal sealed class StreamGrain(
                 {
                     await CheckAsync(plan);
                     await Names.AddAsync(Name, cancellationToken);
-                    await RunAsync(new StoredStream(plan with { Format = 2 }, services.Time.GetUtcNow(), new StreamRecord()));
+                    await RunAsync(NewStream(plan with { Format = 2 }));
                 }
 
                 plan = _stream!.Plan;
@@ -202,7 +206,7 @@ internal sealed class StreamGrain(
         await builds.UseAsync(plan.Assembly);
         await CheckAsync(plan);
         plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
-        var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
+        var stream = Current ?? NewStream(plan);
         var before = stream.Plan;
         stream = stream.Plan.IsSameBuild(plan)
             ? stream with { Plan = await DescribeAsync(stream.Plan) }
@@ -210,6 +214,11 @@ internal sealed class StreamGrain(
         await RunAsync(stream);
         await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
     }
+
+    private static bool IsBlocked(StreamSilos? driver) =>
+        driver is { Held: not null } or { Record.Held: not null } or { IsStuck: true } || driver?.Reports.Any(one => one.HasFault) == true;
+
+    private StoredStream NewStream(StreamPlan plan) => new(plan, services.Time.GetUtcNow(), new StreamRecord { IsFilling = true });
 
     private async Task RunAsync(StoredStream stream)
     {
@@ -306,7 +315,10 @@ internal sealed class StreamGrain(
         }
 
         var (next, record) = change.Apply(Current.Record);
-        return new StoredStream(next, _stream.StartedAt, record);
+
+        // With other tables or row types, the results are empty until a new snapshot is complete.
+        var mayBeEmpty = next.Of(PieceKind.Source).Any(MirrorStatus.IsDatabase);
+        return new StoredStream(next, _stream.StartedAt, record with { IsFilling = record.IsFilling || mayBeEmpty });
 
         static (string, string, string, int) IdentityOf(StreamPiece piece) => (piece.Title, piece.Form, piece.Detail, piece.Slot);
     }

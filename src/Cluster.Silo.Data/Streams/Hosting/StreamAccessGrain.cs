@@ -50,7 +50,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
         cancellationToken);
 
     public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) =>
-        Task.Run(() => views.ReadAsync(view, cancellationToken), cancellationToken);
+        Task.Run(() => views.ReadCheckedAsync(view, cancellationToken), cancellationToken);
 
     private static Action<byte[]> CheckOf(IEventNode node)
     {

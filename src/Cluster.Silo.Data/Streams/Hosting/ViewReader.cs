@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Tables;
@@ -39,16 +40,54 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder, C
         return null;
     }
 
-    Task<string?> INamedTables.FindWarningAsync(string name, TableSnapshot table, CancellationToken cancellationToken) =>
-        copies.FindAsync(name, table, cancellationToken);
+    /// <summary>Reads a view for a program, which may give a name such as <c>stale.totals</c>.</summary>
+    /// <exception cref="ClusterException">The view is stale.</exception>
+    public async Task<ViewRows?> ReadCheckedAsync(string given, CancellationToken cancellationToken)
+    {
+        var (name, allowsStale) = Staleness.Parse(given);
+        try
+        {
+            if (!allowsStale)
+                await CheckAsync(name, allowsStale, warns: false, cancellationToken);
+        }
+        catch (TableException e)
+        {
+            throw new ClusterException(e.Message);
+        }
 
-    async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken)
+        return await ReadAsync(name, cancellationToken);
+    }
+
+    public Task<(TableSnapshot Table, string? Warning)> ReadTableAsync(
+        string name, bool allowsStale, Func<Task<TableSnapshot>> read, CancellationToken cancellationToken) =>
+            copies.ReadAsync(name, allowsStale, read, cancellationToken);
+
+    async Task<NamedTable?> INamedTables.ReadAsync(string name, bool allowsStale, CancellationToken cancellationToken)
     {
         if (await finder.FindViewAsync(name, cancellationToken) is not { Stream.Plan: var plan })
             return null;
 
         // No program watches a SQL stream, so its readers must learn that it makes no progress.
-        var warning = (plan.Sql is null ? null : await finder.StatusAsync(plan.Name, cancellationToken)) switch
+        var warning = await CheckAsync(name, allowsStale, warns: plan.Sql is not null, cancellationToken);
+        return await ReadAsync(name, cancellationToken) is { } rows ? new(name, rows.Columns, rows.Lines) { Warning = warning } : null;
+    }
+
+    private Task<string?> CheckAsync(string name, bool allowsStale, bool warns, CancellationToken cancellationToken) =>
+        Staleness.CheckAsync(name, allowsStale, () => FindStalenessAsync(name, warns, cancellationToken), services.Time, cancellationToken);
+
+    private async Task<Staleness?> FindStalenessAsync(string name, bool warns, CancellationToken cancellationToken)
+    {
+        if (await finder.FindViewAsync(name, cancellationToken) is not { Stream: var stream })
+            return null;
+
+        var needsStatus = warns || stream.IsFilling || stream.HasFault;
+        if (!needsStatus || await finder.StatusAsync(stream.Plan.Name, cancellationToken) is not { } status)
+            return null;
+
+        if (stream.IsFilling || stream.HasFault)
+            return Staleness.Of($"The view {name}", stream, status);
+
+        var warning = status switch
         {
             { Problem: { } problem } => $"The view {name} may be out of date, because its stream has a problem: {problem}",
             { State: not StreamState.Running } => $"The stream {name} is stopped. ALTER STREAM {name} START brings its view up to date.",
@@ -56,7 +95,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder, C
             { Events: 0 } => $"The stream {name} had not processed an event when this query began.",
             _ => null,
         };
-        return await ReadAsync(name, cancellationToken) is { } rows ? new(name, rows.Columns, rows.Lines) { Warning = warning } : null;
+        return warning is null ? null : new(StalenessKind.Behind, warning);
     }
 
     private async Task<List<ViewRows>?> AskSilosAsync(StreamLocation stream, int view)

@@ -3,6 +3,8 @@ using Cluster.Formats;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
+using Cluster.Streams;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Mirrors;
 
@@ -14,10 +16,21 @@ internal sealed partial class CopyOwners(StreamFinder finder) : ITableOwners
         .Select(id => Application().Match(id)).Where(match => match.Success)
         .ToLookup(match => match.Groups["stream"].Value, match => Guid.Parse(match.Groups["life"].Value));
 
+    /// <summary>Whether a table is a copy. A copy has a warning until it has a layout.</summary>
+    public static bool IsCopy(TableSnapshot table) =>
+        !string.IsNullOrEmpty(table.State.Setting(CopyHeading.Setting) + table.State.Setting(CopyHeading.WarningSetting));
+
+    /// <summary>Whether a stream that a table's log names has it as a keyed table.</summary>
+    public static bool IsKeyed(string name, TableSnapshot table, StreamPlan plan)
+    {
+        var kind = plan.Sql is null ? nameof(KeyedTableOutput<>) : nameof(SqlSink);
+        return table.State.Setting(CopyHeading.WarningSetting) is not null
+            && plan.Of(PieceKind.Sink).Any(sink => MirrorPlan.IsSame(sink.Title, $"sink {kind} {name}"));
+    }
+
     public async Task ThrowIfOwnedAsync(string name, TableSnapshot table, CancellationToken cancellationToken)
     {
-        // A copy has a warning until it has a layout.
-        if (string.IsNullOrEmpty(table.State.Setting(CopyHeading.Setting) + table.State.Setting(CopyHeading.WarningSetting)))
+        if (!IsCopy(table))
             return;
 
         foreach (var stream in StreamsOf(table))

@@ -57,7 +57,10 @@ public sealed partial class ClusterData
     /// reads one version of the table, whatever is written while it runs. It reads all data files: to skip files by a filter, use
     /// <see cref="ReadSql{T}"/>.
     /// </summary>
-    /// <param name="name">The table's name. To read a view, use <see cref="ReadSql{T}"/>.</param>
+    /// <param name="name">
+    /// The table's name. To read a view, use <see cref="ReadSql{T}"/>. A job fails on a live copy or keyed table that is incomplete, or
+    /// that a fault has stopped, unless the name has the form <c>stale.orders</c>.
+    /// </param>
     /// <param name="version">The version to read, or null for the latest one when the job starts.</param>
     public Dataset<T> ReadTable<T>(string name, long? version = null)
     {

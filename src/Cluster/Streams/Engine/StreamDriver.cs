@@ -219,13 +219,19 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             await silos.PublishAsync(next, letters: false).ConfigureAwait(false);
 
         // The first empty epoch is stored, to record that the previous results are published.
-        if (reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0 && !isStopping)
+        var completes = Record.IsFilling && reports.TrueForAll(report => report.HasCaughtUp);
+        var hasNothingToStore = reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0;
+        if (hasNothingToStore && !isStopping && !completes)
         {
             Record = next;
             return Next.Epoch;
         }
 
         if (!await SaveAsync(next).ConfigureAwait(false) || !await PublishAsync().ConfigureAwait(false))
+            return Next.End;
+
+        // Readers of a sink rely on this, so it follows the results.
+        if (completes && !await SaveAsync(Record with { IsFilling = false }).ConfigureAwait(false))
             return Next.End;
 
         if (!isStopping)

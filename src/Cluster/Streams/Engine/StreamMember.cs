@@ -158,6 +158,7 @@ internal sealed class StreamMember(
                 {
                     worker.Commit(end.Epoch - 1);
                     var isPartial = attempt.Parts.Exists(part => _inputs[part.Source].ProgressAt(part.Position) is not null);
+                    reading = reading with { HasCaughtUp = !isPartial && attempt.Parts.TrueForAll(part => part.HasCaughtUp) };
                     worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks), isPartial);
                 });
             }
@@ -362,6 +363,8 @@ internal sealed class StreamMember(
             Problem = troubled?.ProblemAt(now) ?? attempt.Tables.ProblemAt(now, attempt.Parts)
                 ?? attempt.Worker!.States.OfType<OperatorState>().Select(state => state.Problem).FirstOrDefault(text => text is not null),
             Held = troubled?.Held,
+            HasFault = attempt.Parts.Exists(part => part.HasFaultAt(now))
+                || attempt.Worker!.States.OfType<OperatorState>().Any(state => state.HasFault),
             Silence = silence is { Ticks: var ticks }
                 ? $"{silent!.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s"
                 : null,

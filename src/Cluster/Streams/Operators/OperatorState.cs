@@ -8,6 +8,9 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
     /// <summary>The reason why the operator is blocked, for the stream's status.</summary>
     public virtual string? Problem => null;
 
+    /// <summary>Whether <see cref="Problem"/> lasts until the operator's input or code changes.</summary>
+    public virtual bool HasFault => false;
+
     /// <summary>The event that caused <see cref="Problem"/>, if it can be skipped.</summary>
     public virtual HeldEvent? Held => null;
 

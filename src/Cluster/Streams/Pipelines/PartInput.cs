@@ -6,11 +6,15 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>A source part that a silo reads, with its position and its event-time clocks.</summary>
 internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsyncDisposable
 {
+    /// <summary>An error that is retried counts as a fault after this long, so that a restart of a database fails no query.</summary>
+    public const long FaultAfter = 20 * TimeSpan.TicksPerSecond;
+
     /// <summary>Shorter waits are routine, and are not reported.</summary>
     private const long NotableWait = 3 * TimeSpan.TicksPerSecond;
 
     private (string Reason, long Since)? _waiting;
     private Exception? _failure;
+    private bool _hasReachedAnEnd;
 
     /// <summary>The part's name among those of all sources.</summary>
     public string Key { get; } = part.Key;
@@ -22,7 +26,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     public int Source { get; } = part.Source;
 
     /// <summary>Whether the part has been read to its end at least once in this run.</summary>
-    public bool HasCaughtUp { get; protected set; }
+    public bool HasCaughtUp { get; private set; }
 
     public PartClocks Clocks { get; } = clocks;
 
@@ -49,6 +53,8 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
 
     /// <summary>The reason why the part cannot be read, or null.</summary>
     public string? ProblemAt(long now) => _failure?.Message ?? (now - _waiting?.Since > NotableWait ? _waiting?.Reason : null);
+
+    public bool HasFaultAt(long now) => _failure is not null && now - BehindSince > FaultAfter;
 
     /// <summary>Records a failed read. The status shows it until the part makes progress again.</summary>
     public void Fail(Exception failure, long now)
@@ -78,6 +84,10 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
         var isAtEnd = read is { HasMore: false, Waiting: null };
         Clocks.NoteRead(now, isAtEnd ? ReadBeganAt - read.Staleness.Ticks : null, read.HasEnded);
         var hasCaughtUp = isAtEnd || (count > 0 && !read.HasMore);
+
+        // A busy log may always end within a line. A second read to its end has completed the line that the first one left.
+        HasCaughtUp |= (isAtEnd || (hasCaughtUp && _hasReachedAnEnd)) && !read.IsLoading;
+        _hasReachedAnEnd |= hasCaughtUp;
         BehindSince = hasCaughtUp ? null : BehindSince ?? now;
         if (read.Waiting is { } reason && count == 0)
             _waiting = (reason, _waiting?.Since ?? now);
@@ -93,14 +103,14 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
 
     protected ReadEnd EndOf<T>(IStreamReader<T> reader, bool hasMore, DeadLetter? passed) => new(
         reader.Position, hasMore, reader.Waiting, reader.HasEnded, passed,
-        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero, reader.Origin);
+        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero, reader.Origin, reader.IsLoading);
 
     protected static bool MayPass<T>(IStreamReader<T> reader, DeadLetter bad, BadEvents policy) =>
         reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad);
 
     /// <summary>A reader's state after a read. <paramref name="Bad"/> is an event that the reader has skipped.</summary>
     protected sealed record ReadEnd(
-        string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness, string? Origin);
+        string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness, string? Origin, bool IsLoading);
 }
 
 /// <inheritdoc cref="PartInput"/>
@@ -169,7 +179,6 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
 
         var count = _read.Count + (end.Bad is null ? 0 : 1);
         NoteRead(end, count, now);
-        HasCaughtUp |= end is { HasMore: false, Waiting: null } && _reader is { IsLoading: false };
         _read.Clear();
         _end = null;
         return count;

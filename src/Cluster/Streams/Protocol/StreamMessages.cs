@@ -201,6 +201,14 @@ internal sealed record EpochReport
     [Id(20)]
     public int[]? Loading { get; init; }
 
+    /// <summary>Whether the epoch's results cover each of the silo's parts up to an end that it has had during the run.</summary>
+    [Id(40)]
+    public bool HasCaughtUp { get; init; }
+
+    /// <summary>Whether <see cref="Problem"/> is an error that is unlikely to pass soon, and not a wait.</summary>
+    [Id(41)]
+    public bool HasFault { get; init; }
+
     public long Events => SourceEvents.Sum();
 
     /// <summary>Whether the epoch has nothing to store.</summary>
@@ -254,7 +262,16 @@ internal sealed record StreamLocation(
     [property: Id(3)] long Watermark,
     [property: Id(4)] string[] Silos,
     [property: Id(5)] StoredGroups[] State,
-    [property: Id(6)] Watermarks? Closed);
+    [property: Id(6)] Watermarks? Closed)
+{
+    /// <inheritdoc cref="StreamRecord.IsFilling"/>
+    [Id(7)]
+    public bool IsFilling { get; init; }
+
+    /// <summary>Whether a fault keeps the stream's results from changing. False if a user has stopped the stream.</summary>
+    [Id(8)]
+    public bool HasFault { get; init; }
+}
 
 /// <summary>Rows of a view.</summary>
 /// <param name="Columns">Their names and types in SQL, as DuckDB's <c>read_json</c> takes them.</param>

@@ -59,6 +59,10 @@ internal sealed record StreamRecord
     /// <summary>Whether this build computed the groups that aggregate running groups. If not, the next epoch rebuilds them.</summary>
     public bool IsRebuilt { get; init; }
 
+    /// <summary>Whether the stream has yet to publish an epoch by which it has read all its sources to their ends.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFilling { get; init; }
+
     [JsonIgnore]
     public Watermarks Watermarks => new(Watermark, SlotWatermarks);
 

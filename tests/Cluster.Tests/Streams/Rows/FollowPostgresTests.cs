@@ -1,3 +1,4 @@
+using Cluster.Sql;
 using Cluster.TestKit;
 using Cluster.Tests.Streams.Statements;
 
@@ -72,7 +73,8 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
         await Sql.RunAsync($"ALTER STREAM {Name} STOP");
         await Sql.RunAsync($"ALTER STREAM {Name} START");
         await Sql.ReportsAsync("'five'");
-        Assert.Equal("1", await Sql.TextAsync($"FROM {Name}"));
+        await Assert.ThrowsAsync<SqlFailedException>(() => Sql.TextAsync($"FROM {Name}"));
+        Assert.Equal("1", await Sql.TextAsync($"FROM stale.{Name}"));
 
         await ExecuteAsync("UPDATE codes SET code = '5' WHERE id = 21");
         await Sql.BecomesAsync($"FROM {Name}", "26");
@@ -84,13 +86,13 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
         await ExecuteAsync("CREATE TABLE shares (id int PRIMARY KEY, part numeric); INSERT INTO shares VALUES (1, 1), (2, 'NaN'), (3, 1)");
         await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(part)::INT AS total FROM follow_postgres('shop', 'shares')");
         await StatusAsync(status => status is { HeldAt: not null, Progress: not null, Events: 2 });
-        Assert.Equal("", await Sql.TextAsync($"FROM {Name}"));
+        Assert.Equal("", await Sql.TextAsync($"FROM stale.{Name}"));
         await ExecuteAsync("UPDATE shares SET part = 2");
         await Sql.BecomesAsync($"FROM {Name}", "6");
 
         await ExecuteAsync("INSERT INTO shares VALUES (4, 10), (5, 1 / 3.0), (6, 100)");
         await StatusAsync(status => status is { HeldAt: not null, Progress: not null });
-        Assert.Equal("6", await Sql.TextAsync($"FROM {Name}"));
+        Assert.Equal("6", await Sql.TextAsync($"FROM stale.{Name}"));
         await SkipAsync("cannot hold 0.3333");
         await Sql.BecomesAsync($"FROM {Name}", "116");
     }
@@ -120,7 +122,7 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
         await ExecuteAsync("ALTER TABLE fees ALTER fee TYPE numeric; INSERT INTO fees SELECT i, 0.006 FROM generate_series(2, 1001) i");
 
         await Sql.ReportsAsync("fee DECIMAL(38,9)). Drop the stream and create it again");
-        Assert.Equal("1.25", await Sql.TextAsync($"FROM {Name}"));
+        Assert.Equal("1.25", await Sql.TextAsync($"FROM stale.{Name}"));
     }
 
     [LongFact]

@@ -63,7 +63,7 @@ public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
         var held = await StatusAsync(status => status is { HeldAt: not null, Events: 4999 });
         Assert.Matches(@"in-a\.jsonl.*line 5,?000\b", held.HeldAt!.Place);
         Assert.Contains("'five'", held.HeldAt.Error);
-        await silos.ShowsAsync(_name, 4999L);
+        await silos.ShowsAsync($"stale.{_name}", 4999L);
         await Job.SkipAsync(Token);
 
         await StatusAsync(status => status is { Events: 9000, SetAside: 1, Filtered: 0 });

@@ -162,7 +162,7 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
         await Sql.BecomesAsync("FROM topics", "a,1");
         await kafka.ProduceAsync("clicks", 0, """{"page":"a"}""");
         await kafka.ProduceAsync("clicks", 0, "[]");
-        await Sql.BecomesAsync("FROM topics", "a,2");
+        await Sql.BecomesAsync("FROM stale.topics", "a,2");
         await Sql.ReportsAsync("clicks, partition 0, offset 1");
         await Eventually.TrueAsync(() => kafka.Read("counts").Count == 3, "the changes are published");
         await Sql.RunAsync("DROP STREAM topics");

@@ -48,16 +48,15 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         var file = folder.Write("a.jsonl", "{\"page\":\"a\",\"ms\":1}\n\n{\"page\":\"b\",\"ms\":2}\n{\"page\":\"a\",");
         var created = await Sql.ExecuteAsync(
             $"CREATE STREAM Life AS SELECT page, sum(ms) AS ms FROM follow({folder.File("*.jsonl")}) GROUP BY page;", Token);
-        await Sql.BecomesAsync("FROM life", "a,1; b,2");
+        await Sql.BecomesAsync("FROM stale.life", "a,1; b,2");
         await Sql.RunAsync("ALTER STREAM life STOP");
         await File.AppendAllTextAsync(file, "\"ms\":4}\n{\"page\":\"b\",\"ms\":0.5}\n{\"Page\":\"c\",\"ms\":8,\"new\":1}\n", Token);
         await Sql.ReportsAsync("Life,stopped,2,0,0,");
-        Assert.Contains("is stopped", Assert.Single((await Sql.QueryAsync($"FROM life", Token)).Warnings), StringComparison.Ordinal);
+        await Sql.RefusesAsync("CREATE TABLE lives AS FROM life", "The stream is stopped, so start it again");
 
         await Sql.RunAsync("ALTER STREAM life START");
         await Sql.ReportsAsync("a.jsonl, line 5");
-        await Eventually.GivesAsync(
-            () => Sql.QueryAsync($"FROM life", Token), rows => rows.Warnings.Any(one => one.Contains("line 5", StringComparison.Ordinal)));
+        Assert.Contains("line 5", Assert.Single((await Sql.QueryAsync($"FROM stale.life", Token)).Warnings), StringComparison.Ordinal);
         Assert.Contains("ms is BIGINT, and cannot hold 0.5", await Sql.RunAsync("ALTER STREAM life SKIP"), StringComparison.Ordinal);
         await Sql.BecomesAsync("FROM life", "a,5; b,2; c,8");
         await Sql.RunAsync("DROP STREAM life");
@@ -170,12 +169,15 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await lateDrop();
         Assert.Equal("again already exists, and was not changed.", await Sql.RunAsync($"CREATE STREAM IF NOT EXISTS AGAIN AS {Numbers}"));
         await Sql.RefusesAsync("ALTER STREAM again REFRESH", "nothing to refresh");
-        Assert.Contains("not processed", Assert.Single((await Sql.QueryAsync($"FROM again", Token)).Warnings), StringComparison.Ordinal);
+        Assert.Contains("not processed", Assert.Single(await WarningsAsync()), StringComparison.Ordinal);
         await Sql.RefusesAsync("DROP VIEW IF EXISTS again", "DROP STREAM");
         await Sql.RefusesAsync("CREATE VIEW Again AS SELECT 1", "again is a stream");
         await Sql.RefusesAsync("CREATE TABLE again (n INT)", "again is a stream");
         await Sql.RefusesAsync($"CREATE STREAM other INTO TABLE again AS {Numbers}", "view of the stream again");
         await Sql.RunAsync("DROP STREAM again");
+
+        async Task<IReadOnlyList<string>> WarningsAsync() =>
+            (await Eventually.GivesAsync(() => Sql.QueryAsync($"FROM again", Token), _ => true)).Warnings;
 
         static StatementOrder Order(string text) => new(Guid.NewGuid(), Question(text), StatementPurpose.Execute);
 
@@ -305,7 +307,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await reports.BecomesAsync("FROM s", "1");
         File.CreateSymbolicLink(open.File("later.jsonl"), secret);
         await reports.ReportsAsync("Cluster:Sql:Folders");
-        Assert.Equal("1", await reports.TextAsync("FROM s"));
+        Assert.Equal("1", await reports.TextAsync("FROM stale.s"));
 
         static Task DeniesAsync(ClusterSql sql, string text) => Assert.ThrowsAsync<AccessDeniedException>(() => sql.RunAsync(text));
 

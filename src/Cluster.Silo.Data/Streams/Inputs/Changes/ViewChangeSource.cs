@@ -50,6 +50,9 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
             var began = services.Time.GetTimestamp();
             List<RowChange<T>> changes = [];
             var (stream, _) = await finder.FindViewAsync(view.Name, cancellationToken) ?? throw Missing();
+            if (stream.HasFault)
+                throw new ClusterException($"The view {view.Name} is stale, as a fault has stopped its stream {stream.Plan.Name}.");
+
             if (seen != (stream.Plan.Revision, stream.Run, stream.Epoch))
             {
                 seen = (stream.Plan.Revision, stream.Run, stream.Epoch);
@@ -67,7 +70,8 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
 
             // A large view is read less often, so that its own stream keeps most of the time.
             var pause = Pause + (2 * services.Time.GetElapsedTime(began));
-            yield return new(changes, JsonSerializer.Serialize(at)) { ConfirmedAt = began };
+            var waiting = stream.IsFilling ? $"The view {view.Name} is not complete yet." : null;
+            yield return new(changes, JsonSerializer.Serialize(at), waiting) { ConfirmedAt = began };
             if (feed.Committed != trimmed)
                 await journal.TrimAsync(ViewPosition.Parse(trimmed = feed.Committed).Documents);
 

@@ -42,6 +42,8 @@ internal sealed class RowQueryState : OperatorState, ISqlState
         : $"The query fails on the current rows, so its result stays as it was. "
             + $"Correct them at their source, or change the query. {_error}";
 
+    public override bool HasFault => _error is not null;
+
     public SqlExchange Exchange { get; private set; } = null!;
 
     public HashSet<int> Senders { get; } = [];
