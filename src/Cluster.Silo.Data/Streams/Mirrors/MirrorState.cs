@@ -40,7 +40,7 @@ internal enum CopyPhase
 /// <param name="Phase">What the copy has.</param>
 internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Phase)
 {
-    /// <summary>Whether the table was found in a schema, and no statement names it.</summary>
+    /// <summary>Whether one of the stream's schemas has the source. The copy is then dropped with it.</summary>
     public bool IsFound { get; init; }
 
     /// <summary>The last request for a snapshot that was accepted.</summary>

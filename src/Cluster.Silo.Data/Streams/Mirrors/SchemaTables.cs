@@ -45,16 +45,17 @@ internal static class SchemaTables
         return tables;
     }
 
-    /// <summary>Whether the schemas still give a source to the copy of this name.</summary>
-    public static bool StillHas(MirrorOutput output, Exclusions exclusions, MirroredTable copy, Stamp? stamp)
+    /// <summary>Whether the schemas have a copy's source, and would give the copy its name.</summary>
+    public static bool Has(MirrorOutput output, Exclusions exclusions, MirroredTable copy, Stamp? stamp)
     {
         if (stamp is not { IsTable: true, Source: var source } || !output.Schemas.Contains(source.Schema))
             return false;
 
         // After a restore or a replacement, the copy's name may have the ID of the earlier table.
-        var hasName = NamesOf(source, output).Contains(copy.Name, StringComparer.OrdinalIgnoreCase)
-            || copy.Sources.SequenceEqual([stamp.Name]);
-        return hasName && !exclusions.LeavesOut(source);
+        var isUnchanged = copy.IsFound && copy.Sources.SequenceEqual([stamp.Name]);
+        var hasName = isUnchanged || NamesOf(source, output).Contains(copy.Name, StringComparer.OrdinalIgnoreCase);
+        var isNamed = output.Tables.Contains(copy.Name, StringComparer.OrdinalIgnoreCase);
+        return hasName && (isNamed || !exclusions.LeavesOut(source));
     }
 
     /// <summary>The names that a table's copy can get, best first.</summary>

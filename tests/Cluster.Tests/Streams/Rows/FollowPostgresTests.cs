@@ -113,6 +113,22 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
     }
 
     [LongFact]
+    public async Task Integer_WidenedWhileAQueryRuns_IsFollowed_UntilAValueOutgrowsTheQuery()
+    {
+        await ExecuteAsync("CREATE TABLE takings (id int PRIMARY KEY, amount int); INSERT INTO takings VALUES (1, 1), (2, NULL)");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT sum(amount) AS total FROM follow_postgres('shop', 'takings')");
+        await Sql.BecomesAsync($"FROM {Name}", "1");
+
+        await ExecuteAsync("ALTER TABLE takings ALTER amount TYPE bigint USING amount * 100; INSERT INTO takings VALUES (3, 3)");
+        await Sql.BecomesAsync($"FROM {Name}", "103");
+        await ExecuteAsync("DELETE FROM takings WHERE id = 1");
+        await Sql.BecomesAsync($"FROM {Name}", "3");
+
+        await ExecuteAsync("INSERT INTO takings VALUES (4, 5000000000)");
+        await Sql.ReportsAsync("cannot hold 5000000000. Drop the stream and create it again");
+    }
+
+    [LongFact]
     public async Task Numeric_WidenedWhileAQueryRuns_StopsTheQuery_AndIsNotRounded()
     {
         await ExecuteAsync("CREATE TABLE fees (id int PRIMARY KEY, fee numeric(10, 2)); INSERT INTO fees VALUES (1, 1.25)");

@@ -137,19 +137,19 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
     public async Task Deployment_OfManyMigrationsOverManyTables_NeedsNoPerson()
     {
         var tables = Enumerable.Range(0, 56).Select(number => $"zoned{number}").ToList();
-        await ForEachAsync("CREATE TABLE # (id int PRIMARY KEY, at timestamp, n int); INSERT INTO # VALUES (1, '2020-02-02', 1)");
+        await ForEachAsync("CREATE TABLE # (id int PRIMARY KEY, seen timestamp, n int); INSERT INTO # VALUES (1, '2020-02-02', 1)");
         await Sql.RunAsync($"CREATE STREAM {Name} MIRROR {string.Join(", ", tables.Select(one => $"follow_postgres('shop', '{one}')"))}");
         await StatusAsync(status => status.Copies.Count(copy => copy.State == TableCopyState.Following) == tables.Count);
 
-        await ForEachAsync("ALTER TABLE # ALTER at TYPE timestamptz");
+        await ForEachAsync("ALTER TABLE # ALTER seen TYPE timestamptz");
         for (var i = 2; i < 12; i++)
             await ForEachAsync($"ALTER TABLE # ALTER n TYPE int USING n + 1; INSERT INTO # VALUES ({i}, now(), {i})");
 
         foreach (var table in tables)
         {
             await FollowsAsync(
-                $"(SELECT id, n, epoch_us(at) AS us FROM {table})",
-                $"(SELECT id, n, (extract(epoch FROM at) * 1000000)::bigint AS us FROM {table}) t");
+                $"(SELECT id, n, epoch_us(seen) AS us FROM {table})",
+                $"(SELECT id, n, (extract(epoch FROM seen) * 1000000)::bigint AS us FROM {table}) t");
         }
 
         async Task ForEachAsync(string statement)

@@ -16,7 +16,8 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
         string[] tables = ["gone", "old", "left", "right", "again", "viewed", "taken"];
         await ExecuteAsync("CREATE SCHEMA ends;" + string.Concat(tables.Select(table =>
             $"CREATE TABLE ends.{table} (name text PRIMARY KEY); INSERT INTO ends.{table} VALUES ('{table}');")));
-        await Sql.RunAsync($"CREATE STREAM {Name} WITH (prefix = 'ends_') MIRROR follow_postgres('shop', 'ends.*')");
+        await Sql.RunAsync($"CREATE STREAM {Name} WITH (prefix = 'ends_') MIRROR follow_postgres('shop', 'ends.*'), "
+            + "follow_postgres('shop', 'ends.gone', types = {name: 'VARCHAR'})");
         foreach (var table in tables)
             await FollowsAsync($"ends_{table}", $"ends.{table}");
 

@@ -21,6 +21,9 @@ internal abstract class FollowedTable<T>(string name, IReadOnlyList<BoundMember>
     /// <summary>A hash of what decides whether a row fits.</summary>
     public virtual string Form => "";
 
+    /// <summary>Whether a column has become a larger integer than the stream reads.</summary>
+    public virtual bool IsWidened => false;
+
     /// <exception cref="ClusterException">The stream cannot read the table as it is now.</exception>
     public virtual async Task ReloadAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         Catalog = await ReplicatedTable.FindAsync(

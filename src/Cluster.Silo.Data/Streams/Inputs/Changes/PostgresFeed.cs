@@ -48,8 +48,10 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
 
             if (Gap is not null)
             {
-                // The results of a query stay as they are during a snapshot, and then lose only the partition's rows.
-                var isRoutine = events.IsAtomic && Gap.EndsWith(ReplicatedTable.LostPartition, StringComparison.Ordinal);
+                // The results of a query stay as they are during a snapshot, and then change only by what the migration did.
+                var isWidened = Array.Exists(events.Tables, table => table.IsWidened)
+                    && Gap.EndsWith(ReplicatedTable.OtherShape, StringComparison.Ordinal);
+                var isRoutine = events.IsAtomic && (isWidened || Gap.EndsWith(ReplicatedTable.LostPartition, StringComparison.Ordinal));
                 yield return events.TakeBatch(Gap);
                 var letter = new DeadLetter(
                     "a gap in the changes", $"{events.Names}, after LSN {new NpgsqlLogSequenceNumber(At.Lsn)}",

@@ -15,6 +15,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations, string? Unlogged)
 {
     public const string LostPartition = "A partition was detached or dropped.";
+    public const string OtherShape = "The table was replaced, or its key or the columns that the stream reads have changed.";
 
     /// <summary>
     /// The key is the index of the replica identity, or else the primary key. Types with a number below 16384 are built in, and never
@@ -190,7 +191,7 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
     {
         var hasGainedRows = await HasGainedRowsAsync(connection, before.Partitions, cancellationToken);
-        return before.Shape != now.Shape ? "The table was replaced, or its key or the columns that the stream reads have changed."
+        return before.Shape != now.Shape ? OtherShape
             : before.Publication != now.Publication
                 ? "The stream's publication was altered or dropped, or reset by a restore of the database."
             : before.Columns != now.Columns && before.Files != now.Files ? "A column was altered, and the table was rewritten."

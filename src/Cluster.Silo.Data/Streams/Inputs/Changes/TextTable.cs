@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Data.Pipelines;
 using Cluster.Streams;
 using Npgsql;
@@ -9,7 +10,12 @@ internal sealed class TextTable(DatabaseTable table, int number)
     : FollowedTable<DatabaseRow>(
         table.Name, [.. table.Layout!.Columns.Select(column => new BoundMember(column.Name, typeof(string)))], needsOldRows: false)
 {
+    /// <summary>The places of the columns that have become larger integers. The query reads them while their values fit.</summary>
+    private int[] _widened = [];
+
     public override DatabaseRow Heading => new(number, []);
+
+    public override bool IsWidened => _widened.Length > 0;
 
     public static TableLayout LayoutOf(ReplicatedTable catalog, DatabaseTable table) => new(
         Array.ConvertAll(catalog.Columns, read =>
@@ -23,7 +29,14 @@ internal sealed class TextTable(DatabaseTable table, int number)
     public override async Task ReloadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         await base.ReloadAsync(connection, cancellationToken);
-        var (planned, now) = (Describe(table.Layout!), Describe(LayoutOf(Catalog, table)));
+        var layout = LayoutOf(Catalog, table);
+        var isWider = table.Layout!.Columns.Zip(
+            layout.Columns, (before, after) => (before.Type, after.Type) is ("SMALLINT", "INTEGER") or ("SMALLINT" or "INTEGER", "BIGINT"));
+        _widened = [.. isWider.Index().Where(one => one.Item).Select(one => one.Index)];
+        foreach (var i in _widened)
+            layout.Columns[i] = layout.Columns[i] with { Type = table.Layout.Columns[i].Type };
+
+        var (planned, now) = (Describe(table.Layout), Describe(layout));
         if (now != planned)
         {
             throw new ClusterException(
@@ -38,6 +51,9 @@ internal sealed class TextTable(DatabaseTable table, int number)
         NpgsqlConnection connection, List<string?[]> rows, CancellationToken cancellationToken)
     {
         var columns = table.Layout!.Columns;
+        foreach (var i in _widened)
+            ThrowIfTooLarge(columns[i], rows.Select(row => row.ElementAtOrDefault(i)).OfType<string>());
+
         var text = new TextRows(columns.Zip(Catalog.Columns, (column, read) =>
             TextRows.ConversionOf(column.Type, TextRows.IsPadded(read.Column), allowsInfinity: true)));
         return Task.FromResult(rows.Select(Parse).ToArray());
@@ -46,5 +62,19 @@ internal sealed class TextTable(DatabaseTable table, int number)
             ? (new(number, values), null)
             : (null, $"{TextRows.Misfit(columns[misfit].Name, columns[misfit].Type, row[misfit]!)} To read such values, "
                 + $"give follow_postgres another type, as in types = {{{Catalog.Columns[misfit].Column.Quoted}: 'VARCHAR'}}.");
+    }
+
+    /// <summary>Such a row is no bad event: all later ones may be as large, and the result would lack them.</summary>
+    private void ThrowIfTooLarge(DatabaseColumn column, IEnumerable<string> values)
+    {
+        if (values.FirstOrDefault(value => !Fits(value)) is { } large)
+        {
+            throw new ClusterException(
+                $"{Name} has outgrown the query. {TextRows.Misfit(column.Name, column.Type, large)} Drop the stream and create it again.");
+        }
+
+        bool Fits(string value) => column.Type == "INTEGER"
+            ? int.TryParse(value, CultureInfo.InvariantCulture, out _)
+            : short.TryParse(value, CultureInfo.InvariantCulture, out _);
     }
 }
