@@ -23,7 +23,11 @@ namespace Cluster.Silo.Streams.Sql.Sinks;
 /// <param name="Key">The columns that KEY must include; null if none are known to identify a row.</param>
 internal sealed record ResultShape(IReadOnlyList<ResultColumn> Columns, bool IsAppendOnly, bool RepeatsKeys, IReadOnlyList<string>? Key)
 {
-    public static ResultShape Of(ContinuousPlan plan) => new(plan.Columns, plan.IsAppendOnly, plan.Final is null, plan.Key);
+    /// <summary>Whether a join may change the order of an input's rows.</summary>
+    public bool MayReorder { get; private init; }
+
+    public static ResultShape Of(ContinuousPlan plan) =>
+        new(plan.Columns, plan.IsAppendOnly, plan.Final is null, plan.Key) { MayReorder = plan.Tables.Count > 0 };
 }
 
 /// <summary>Checks before a SQL stream is created that its sinks can follow its result, and that its creator may write to them.</summary>
@@ -50,12 +54,12 @@ internal sealed class SinkCheck(
                 + "to log each row that enters (1) or leaves (-1) the result, or give a table or PostgreSQL a KEY. "
                 + "Windows with a lateness need neither, because each is written once.");
         }
-        else if (sink.TakesRemovals && result.RepeatsKeys)
+        else if (sink.TakesRemovals && result is { RepeatsKeys: true, MayReorder: true })
         {
-            warnings.Add("Of rows with the same KEY, the table keeps one, which may not be the latest. To choose it, add "
+            warnings.Add("Of joined rows with the same KEY, the table keeps one, which may not be the latest. To choose it, add "
                 + $"QUALIFY row_number() OVER (PARTITION BY {string.Join(", ", keys)} ORDER BY time DESC) = 1.");
         }
-        else if (sink.TakesRemovals && result.Key?.All(keys.Contains) != true)
+        else if (sink.TakesRemovals && !result.RepeatsKeys && result.Key?.All(keys.Contains) != true)
         {
             throw new SqlFailedException("Several rows of the result could have the same KEY, and would overwrite each other. "
                 + (result.Key is null
