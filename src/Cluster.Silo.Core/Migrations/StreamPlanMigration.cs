@@ -8,8 +8,14 @@ internal static class StreamPlanMigration
 {
     private const string LayoutMark = "layout ";
 
-    public static StreamPlan Apply(StreamPlan plan) =>
-        plan with { Pipeline = PipelineMigration.Apply(plan.Pipeline), Pieces = Array.ConvertAll(plan.Pieces, Apply) };
+    public static StreamPlan Apply(StreamPlan plan) => plan with
+    {
+        Pipeline = PipelineMigration.Apply(plan.Pipeline),
+        Pieces = Array.ConvertAll(plan.Pieces, Apply),
+
+        // Such a stream now sees the changes of its tables by itself.
+        Warning = plan.Warning?.EndsWith($" ALTER STREAM {plan.Name} REFRESH.", StringComparison.Ordinal) == true ? null : plan.Warning,
+    };
 
     /// <summary>Adds what releases up to 0.3.0 left out of a plan's pieces. The code must be that of the plan.</summary>
     public static StreamPlan Describe(StreamPlan plan, StreamCode code) => plan with

@@ -80,7 +80,7 @@ internal sealed record ContinuousPlan
 /// <param name="Idle">After how long a silent input stops holding back the watermark; null for never.</param>
 internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle);
 
-/// <summary>A copy of a table, made when the stream was created or refreshed.</summary>
+/// <summary>A copy of a table that a stream joins.</summary>
 /// <param name="Name">Its name in the steps.</param>
 /// <param name="Rows">The content of a <see cref="RowsFile"/>.</param>
 internal sealed record JoinedTable(string Name, byte[] Rows)

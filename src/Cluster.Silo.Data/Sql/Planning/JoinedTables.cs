@@ -6,7 +6,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Planning;
 
-/// <summary>Replaces the tables and files of a query with copies, so that every epoch on every silo joins the same rows.</summary>
+/// <summary>Replaces the tables and files of a query with copies, which the steps of a stream can read.</summary>
 internal sealed class JoinedTables(PlanningSession session)
 {
     public const int MaxBytes = 16 << 20;

@@ -49,6 +49,9 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         return plan with { Tables = tables, Folder = select.Folder, Warnings = [.. session.Warnings.Distinct()] };
     }
 
+    /// <summary>Follows the tables of some copies.</summary>
+    public CurrentTables Follow(IReadOnlyList<JoinedTable> copies, string folder) => new(copies, folder, workers, newBinder);
+
     /// <summary>Returns the same steps with new copies of the tables that they join.</summary>
     /// <exception cref="TableException">A table is gone, is too large, or has other columns.</exception>
     public async Task<ContinuousPlan> RefreshAsync(ContinuousPlan plan, CancellationToken cancellationToken)

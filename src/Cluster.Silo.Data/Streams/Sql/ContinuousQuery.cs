@@ -29,7 +29,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private readonly KeptRows _kept = new(settings, hasSink);
     private readonly KeyShuffle _shuffle = new(plan, workers);
     private readonly string _result = ResultLines.Select(plan.Final ?? plan.Partial, plan.Columns);
-    private readonly WeakReference<Tuple<byte[], ViewRows>?> _lastView = new(null);
+    private readonly WeakReference<Tuple<byte[], ViewRows, long>?> _lastView = new(null);
 
     /// <summary>
     /// Whether the rows that the sink has for a key can be computed again. A sum of doubles may round differently the second time.
@@ -43,6 +43,16 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <summary>By default, a block can travel in one message.</summary>
     public long MaxBlockBytes { get; init; } = 16 << 20;
 
+    /// <summary>The tables that the steps join, or null to use the plan's copies.</summary>
+    public CurrentTables? Joined { get; init; }
+
+    /// <summary>The joined tables, if the final step reads any.</summary>
+    private CurrentTables? JoinedAtEnd =>
+        plan.Tables.Any(table => plan.Final?.Contains(table.Name, StringComparison.Ordinal) == true) ? Joined : null;
+
+    /// <summary>Changes with the tables that the final step reads.</summary>
+    private long TablesStamp => JoinedAtEnd?.Last.Stamp ?? plan.Refreshes;
+
     /// <summary>Whether the home silo compares the whole result with the sink's. Otherwise each silo compares its own rows.</summary>
     private bool HasPublishedAtHome => !_isByKeys && plan.Spread?.Finish is not null;
 
@@ -50,6 +60,8 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <exception cref="SqlFailedException">It failed.</exception>
     public async Task<PartialBlock> ReadAsync(ReadOnlyMemory<byte> lines, int count, long now, CancellationToken cancellationToken)
     {
+        // The events have been read, so a row that was committed before one of them was written is in the copies.
+        await UpdateAsync(Joined, cancellationToken);
         if (_named is { } named)
         {
             try
@@ -78,6 +90,16 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         if (plan.Final is null)
             return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
+
+        try
+        {
+            var mayEmit = plan.Windows is null ? hasSink : epoch.Watermark != epoch.Closed;
+            await UpdateAsync(mayEmit ? JoinedAtEnd : null, cancellationToken);
+        }
+        catch (ClusterException) when (plan.Windows is null && Joined!.Last.Stamp is not null)
+        {
+            // Failed epochs would end the stream. Its reads report the error, and a later epoch corrects the sink.
+        }
 
         if (epoch.Shuffle is not { } shuffle)
             return await MergeOwnAsync(epoch, cancellationToken);
@@ -112,7 +134,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         if (snapshot.Length == 0)
             return ViewOf([]);
 
-        if (!_lastView.TryGetTarget(out var last) || !last.Item1.AsSpan().SequenceEqual(snapshot))
+        await UpdateAsync(JoinedAtEnd, cancellationToken);
+        var stamp = TablesStamp;
+        if (!_lastView.TryGetTarget(out var last) || last.Item3 != stamp || !last.Item1.AsSpan().SequenceEqual(snapshot))
         {
             var state = SqlSegment.Read(snapshot, []);
             if (state.Contains(SqlSegment.Spread) && KeyShuffle.HashOf(plan) is null)
@@ -122,9 +146,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             var isShare = published is null && plan.Spread?.Share is not null && state.Contains(SqlSegment.Spread);
             var changing = published ?? (plan.Final is null ? [] : await FinalAsync(PartialsOf(state), isShare, cancellationToken));
             var kept = ResultLines.Join(_kept.Read(state));
-            _lastView.SetTarget(last = Tuple.Create(snapshot, isShare
+            var rows = isShare
                 ? new ViewRows("", SqlSegment.Write([new(SegmentKind.Kept, kept), new(SegmentKind.Block, changing)], []))
-                : ViewOf([kept, changing])));
+                : ViewOf([kept, changing]);
+            _lastView.SetTarget(last = Tuple.Create(snapshot, rows, stamp));
         }
 
         ViewRows.ThrowIfTooLarge(settings.Stream, last.Item2.Lines.Length);
@@ -134,9 +159,12 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <summary>Combines the shares of all silos into the view's rows.</summary>
     public async Task<ViewRows> FinishViewAsync(IEnumerable<ViewRows> shares, CancellationToken cancellationToken)
     {
+        await UpdateAsync(JoinedAtEnd, cancellationToken);
         var all = shares.SelectMany(share => SqlSegment.Read(share.Lines, [])).ToLookup(segment => segment.Kind, segment => segment.Bytes);
         return ViewOf([.. all[SegmentKind.Kept], await FinishAsync(all[SegmentKind.Block], cancellationToken)]);
     }
+
+    private static Task UpdateAsync(CurrentTables? tables, CancellationToken stop) => tables?.UpdateAsync(stop) ?? Task.CompletedTask;
 
     private static SqlSegment[] PartialsOf(SqlSegment[] state) => Array.FindAll(state, segment => segment.Kind == SegmentKind.Partial);
 
@@ -195,7 +223,8 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             return new MergedEpoch(state, [], []);
 
         var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
-        var hasSameTables = published?.Time == plan.Refreshes;
+        var stamp = TablesStamp;
+        var hasSameTables = published?.Time == stamp;
         var shared = HasPublishedAtHome ? epoch.Shuffle : null;
         var keepsResult = hasSameTables && shared is null && epoch.Shuffle?.MovesState != true;
         if (epoch.Blocks.Count == 0 && (_isByKeys || keepsResult))
@@ -207,7 +236,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         current = await GatherAsync(shared, current, cancellationToken);
         var (removed, added) = ResultLines.Difference(old, current);
         published = published is null || !hasSameTables || removed.Count + added.Count > 0
-            ? new SqlSegment(SegmentKind.Published, current, Time: plan.Refreshes)
+            ? new SqlSegment(SegmentKind.Published, current, Time: stamp)
             : published;
         return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
     }
@@ -313,7 +342,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private SqlScript Script(long maxBytes, string queries)
     {
         var script = new SqlScript(maxBytes);
-        foreach (var table in plan.Tables.Where(table => queries.Contains(table.Name, StringComparison.Ordinal)))
+        foreach (var table in (Joined?.Last.Tables ?? plan.Tables).Where(table => queries.Contains(table.Name, StringComparison.Ordinal)))
             script.Files(table.Name, [script.Input(table.Rows)]);
 
         return script;

@@ -12,7 +12,7 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql;
 
 /// <summary>Turns a planned query into an ordinary stream, and runs its steps for the stream engine.</summary>
-internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers, RowPipelines keyed) : ISqlMerger
+internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers, RowPipelines keyed, StreamPlanner planner) : ISqlMerger
 {
     private readonly ConditionalWeakTable<StreamCode, ContinuousQuery> _queries = [];
 
@@ -88,7 +88,9 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
                 $"The storage no longer has a table that the stream {settings.Stream} joins. Drop the stream and create it again."),
         }));
         var hasSink = code.Outputs.Any(output => !output.TakesDeadLetters);
-        return _queries.GetOrAdd(
-            code, new ContinuousQuery(settings, (SqlSource)code.Sources[0].Source, plan with { Tables = tables }, hasSink, workers));
+        return _queries.GetOrAdd(code, new ContinuousQuery(settings, (SqlSource)code.Sources[0].Source, plan, hasSink, workers)
+        {
+            Joined = planner.Follow(tables, plan.Folder),
+        });
     }
 }

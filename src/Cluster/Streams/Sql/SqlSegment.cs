@@ -9,7 +9,7 @@ internal enum SegmentKind : byte
     /// <summary>Partial rows, in a file of the worker's. The time is the first end of a window, in Unix microseconds.</summary>
     Partial,
 
-    /// <summary>The silo's result as the sink has it, in JSON lines. The time counts the refreshes of the joined tables.</summary>
+    /// <summary>The silo's result as the sink has it, in JSON lines. The time identifies the joined tables.</summary>
     Published,
 
     /// <summary>Final rows for the view, in JSON lines. They expire at the time, in ticks.</summary>

@@ -67,30 +67,6 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await Assert.ThrowsAsync<SqlFailedException>(() => Sql.TextAsync("FROM life"));
     }
 
-    [LongFact]
-    public async Task Refresh_JoinsLaterEventsWithTheNewRows_AndKeepsTheState()
-    {
-        using var folder = new TemporaryFolder();
-        folder.Write("1.log", "a\nb\n");
-        await Sql.RunAsync("CREATE TABLE places AS SELECT 'a' AS line, 'north' AS region");
-        var created = await Sql.ExecuteAsync(
-            $"CREATE STREAM placed AS SELECT region, count(*) FROM follow({folder.File("*.log")}) LEFT JOIN places USING (line) GROUP BY 1",
-            Token);
-        Assert.Matches("copy of places from .* ALTER STREAM placed REFRESH", Assert.Single(created.Warnings));
-        await Sql.ReportsAsync(created.Warnings[0]);
-        await Sql.BecomesAsync("FROM placed", "NULL,1; north,1");
-        Assert.Empty((await Sql.QueryAsync($"FROM placed", Token)).Warnings);
-
-        await Sql.RunAsync("CREATE OR REPLACE TABLE places AS SELECT 'b' AS line, 7 AS region");
-        await Sql.RefusesAsync("ALTER STREAM placed REFRESH", "region of places is now INTEGER, but the stream needs VARCHAR");
-        await Sql.RunAsync("CREATE OR REPLACE TABLE places AS SELECT 1 AS added, 'south' AS region, 'b' AS line");
-        await Sql.RunAsync("ALTER STREAM placed REFRESH");
-        folder.Write("2.log", "b\nb\nb\na\n");
-
-        await Sql.BecomesAsync("FROM placed", "NULL,2; north,1; south,3");
-        await Sql.RunAsync("DROP STREAM placed");
-    }
-
     [LongestFact]
     public async Task Refresh_WhileEventsArrive_CountsEachOnce()
     {
@@ -117,14 +93,14 @@ public sealed class StreamStatementTests(StreamSilos cluster)
             {
                 // The pauses spread the refreshes over the phases of an epoch. No assertion depends on their length.
                 await Task.Delay(weight * 200, Token);
-                folder.Write("weights.csv", $"line,weight\na,{weight}\n");
+                File.Move(folder.Write("next.csv", $"line,weight\na,{weight}\n"), weights, overwrite: true);
                 await Sql.RunAsync("ALTER STREAM busy REFRESH");
             }
         }
     }
 
     [LongFact]
-    public async Task Refresh_OfAFileJoinedAfterGrouping_CorrectsTheSinkWithoutAnEvent()
+    public async Task File_JoinedAfterGrouping_CorrectsTheSinkWithoutAnEvent()
     {
         using var folder = new TemporaryFolder();
         var (names, output) = (folder.Write("names.csv", "line,rank\na,1\n"), folder.File("out.csv"));
@@ -134,12 +110,11 @@ public sealed class StreamStatementTests(StreamSilos cluster)
             """);
         await Sql.BecomesAsync("FROM ranked", "a,1,1");
 
-        folder.Write("names.csv", "line,rank\na,20\n");
-        Assert.Contains(names, await Sql.RunAsync("ALTER STREAM ranked REFRESH"), StringComparison.Ordinal);
+        File.Move(folder.Write("next.csv", "line,rank\na,20\n"), names, overwrite: true);
         await Sql.BecomesAsync("FROM ranked", "a,1,20");
         await Sql.RunAsync("ALTER STREAM ranked STOP");
         folder.Write("names.csv", "line,rank\na,300\n");
-        await Sql.RunAsync("ALTER STREAM ranked REFRESH");
+        Assert.Contains(names, await Sql.RunAsync("ALTER STREAM ranked REFRESH"), StringComparison.Ordinal);
         await Sql.ReportsAsync("ranked,stopped");
         await Sql.RunAsync("ALTER STREAM ranked START");
         await Sql.BecomesAsync("FROM ranked", "a,1,300");
@@ -250,13 +225,15 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     }
 
     [Fact]
-    public void Key_OfRowsThatNoKeyIdentifies_Warns()
+    public void Key_OfJoinedRowsThatNoKeyIdentifies_Warns()
     {
         var plan = new ContinuousPlan { Columns = [new("id", "BIGINT")], PartialColumns = [], Partial = "" };
         var warnings = new List<string>();
+        var joined = plan with { Tables = [new("shops", [])] };
 
-        SinkCheck.Fit(new SqlSink(SqlSinkKind.Kafka, "t") { Keys = ["id"] }, ResultShape.Of(plan), warnings);
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Kafka, "t") { Keys = ["id"] }, ResultShape.Of(joined), warnings);
         SinkCheck.Fit(new SqlSink(SqlSinkKind.Postgres, "t") { Keys = ["ID"] }, ResultShape.Of(plan), warnings);
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Postgres, "t") { Keys = ["ID"] }, ResultShape.Of(joined), warnings);
 
         Assert.Contains("PARTITION BY id", Assert.Single(warnings), StringComparison.Ordinal);
     }

@@ -14,17 +14,31 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql.Rows;
 
 /// <summary>Turns a <see cref="RowQuery"/> into an ordinary stream, and runs its steps in DuckDB.</summary>
-internal sealed class RowPipelines(StreamServices services, ScriptWorkers workers) : IStepRunners
+internal sealed class RowPipelines(StreamServices services, ScriptWorkers workers, StreamPlanner planner) : IStepRunners
 {
     private const long MaxOutputBytes = 512 << 20;
 
-    private readonly ConditionalWeakTable<StreamCode, JoinedTable[]> _copies = [];
+    private readonly ConditionalWeakTable<StreamCode, KeyedCopies> _copies = [];
+
+    /// <summary>The warning that a change of a joined table blocks the stream, or null.</summary>
+    public static string? Warning(RowQuery query) =>
+        query.Plan.Steps.Where(step => !MayJoinCurrentRows(query.Plan, step)).SelectMany(step => UsedBy(step, query.Copies)).ToList()
+            is [_, ..] copies
+            ? $"The stream keeps rows that it has joined with {KeyedCopies.NamesOf(copies)}, and cannot go on once those rows change. "
+                + KeyedCopies.Remedy
+            : null;
 
     /// <summary>Describes the stream, and stores its copies of tables.</summary>
     public async Task<StreamPlan> PlanAsync(
-        string name, RowQuery query, StreamSink<string>? sink, StreamSink<DeadLetter>? deadLetters, TimeSpan? keep, CancellationToken stop)
+        string name, RowQuery query, string folder, StreamSink<string>? sink, StreamSink<DeadLetter>? deadLetters, TimeSpan? keep,
+        CancellationToken stop)
     {
-        var plan = query.Plan with { Copies = query.Copies.ToDictionary(copy => copy.Name, _ => $"{Guid.NewGuid():N}.table") };
+        var origins = new CopyOrigins([.. query.Copies.Select(copy => copy with { Rows = [] })], folder);
+        var plan = query.Plan with
+        {
+            Copies = query.Copies.ToDictionary(copy => copy.Name, _ => $"{Guid.NewGuid():N}.table"),
+            Origins = query.Copies.Count > 0 ? JsonSerializer.Serialize(origins) : null,
+        };
         var rows = new RowQueryNode(new NodeParts(query.Inputs, [], JsonSerializer.Serialize(new RowQuerySettings(name, plan, keep))));
         var stream = SqlPipelines.PlanOf(name, rows, new RowViewNode(new NodeParts([rows], [])), sink, deadLetters);
         foreach (var copy in query.Copies)
@@ -40,9 +54,9 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         ContinuousQuery? query = null;
         return async stop => query ??= new(
             new(stream, "", Changes: false, null, []), (SqlSource)code.Sources[source].Source,
-            JsonSerializer.Deserialize<ContinuousPlan>(plan.Sources[source].Reading!)! with { Tables = await CopiesAsync(code, stop) },
-            hasSink: false, workers)
+            JsonSerializer.Deserialize<ContinuousPlan>(plan.Sources[source].Reading!)!, hasSink: false, workers)
         {
+            Joined = (await CopiesAsync(code, stop)).Current,
             MaxBlockBytes = MaxOutputBytes / 4,
         };
     }
@@ -50,7 +64,12 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
     public StepRunner RunnerOf(StreamCode code) => async (step, rows, stop) =>
     {
         var (plan, script) = (SettingsOf(code).Plan, new SqlScript(MaxOutputBytes));
-        foreach (var copy in (await CopiesAsync(code, stop)).Where(copy => step.Query.Contains(copy.Name, StringComparison.Ordinal)))
+        var copies = await CopiesAsync(code, stop);
+        var isCurrent = MayJoinCurrentRows(plan, step);
+        if (await copies.CheckAsync(UsedBy(step, copies.Stored), mayChange: isCurrent, stop) is { } problem)
+            return ([], problem);
+
+        foreach (var copy in UsedBy(step, isCurrent ? copies.Current.Last.Tables : copies.Stored))
             script.Files(copy.Name, [script.Input(copy.Rows)]);
 
         int[] inputs = step.Kind == RowStepKind.Sum ? [step.Inputs[0], step.Output] : step.Inputs;
@@ -69,6 +88,13 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
     };
 
     private static RowQuerySettings SettingsOf(StreamCode code) => ((RowQueryNode)code.NodeOf(1)).Settings;
+
+    /// <summary>Other steps join a row again to retract it, and must get the same result.</summary>
+    private static bool MayJoinCurrentRows(RowPlan plan, RowStep step) =>
+        plan.IsAppendOnly && step.Kind is RowStepKind.Map or RowStepKind.Join;
+
+    private static List<JoinedTable> UsedBy(RowStep step, IEnumerable<JoinedTable> copies) =>
+        [.. copies.Where(copy => step.Query.Contains(copy.Name, StringComparison.Ordinal))];
 
     /// <summary>Adds the file of an input to a script, and returns the query that reads it.</summary>
     private static string Define(SqlScript script, RowTablePlan table, List<StepRows> rows)
@@ -96,8 +122,20 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             + (count == 0 ? " WHERE false" : "");
     }
 
-    private async Task<JoinedTable[]> CopiesAsync(StreamCode code, CancellationToken stop) => _copies.TryGetValue(code, out var known)
-        ? known
-        : _copies.GetOrAdd(code, await Task.WhenAll(SettingsOf(code).Plan.Copies.Select(
-            async copy => new JoinedTable(copy.Key, await services.Documents(SettingsOf(code).Stream, stop).ReadAsync(copy.Value)))));
+    private async Task<KeyedCopies> CopiesAsync(StreamCode code, CancellationToken stop)
+    {
+        if (_copies.TryGetValue(code, out var known))
+            return known;
+
+        var (stream, plan, _) = SettingsOf(code);
+        var (tables, folder) = plan.Origins is null
+            ? new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "")
+            : JsonSerializer.Deserialize<CopyOrigins>(plan.Origins)!;
+        var stored = await Task.WhenAll(
+            tables.Select(async table => table with { Rows = await services.Documents(stream, stop).ReadAsync(plan.Copies[table.Name]) }));
+        return _copies.GetOrAdd(code, new KeyedCopies(stored, planner.Follow(stored, folder), workers));
+    }
+
+    /// <summary>The copies without their rows, and the folder of their relative paths.</summary>
+    private sealed record CopyOrigins(JoinedTable[] Tables, string Folder);
 }

@@ -28,7 +28,7 @@ internal sealed record PreparedStream(Func<StreamSink<DeadLetter>?, Task<StreamP
 /// <summary>Checks CREATE STREAM, and chooses the plan that keeps the least: a copy, partial results, or rows by key.</summary>
 internal sealed class StreamPreparation(
     SourceColumns columns, DatabaseColumns databases, StreamPlanner planner, SinkCheck sinks, SqlPipelines pipelines, RowPipelines rows,
-    MirrorPreparation mirrors, KeyedTables tables, QueryWorkers workers, Func<QueryBinder> newBinder, TimeProvider time)
+    MirrorPreparation mirrors, KeyedTables tables, QueryWorkers workers, Func<QueryBinder> newBinder)
 {
     private static readonly SqlField[] LetterColumns =
         [new(nameof(DeadLetter.Event), "VARCHAR"), new(nameof(DeadLetter.Place), "VARCHAR"), new(nameof(DeadLetter.Error), "VARCHAR")];
@@ -83,7 +83,7 @@ internal sealed class StreamPreparation(
     private async Task<PreparedStream> PrepareQueryAsync(
         CreateStream create, List<FollowedSource> sources, StatementAttempt attempt, CancellationToken stop)
     {
-        var (now, session) = (time.GetUtcNow(), new PlanningSession(workers, newBinder, create.Query.Folder, stop));
+        var session = new PlanningSession(workers, newBinder, create.Query.Folder, stop);
         var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only.Source, stop) : null;
         var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
         var keyed = merged is null
@@ -108,7 +108,7 @@ internal sealed class StreamPreparation(
         foreach (var source in sink is null ? [] : sources)
             await sinks.RunAsync(sink!, source.Source, attempt, stop);
 
-        return new(PlanAsync, keyed is null ? TableRefresh.Warning(create.Name, merged!, now) : TableRefresh.Warning(keyed.Copies, now));
+        return new(PlanAsync, keyed is null ? null : RowPipelines.Warning(keyed));
 
         async Task<StreamPlan> PlanAsync(StreamSink<DeadLetter>? letters)
         {
@@ -123,7 +123,7 @@ internal sealed class StreamPreparation(
 
             return keyed is null
                 ? await pipelines.PlanAsync(create.Name, sources[0].Source, merged!, sink, letters, create.Keep, stop)
-                : await rows.PlanAsync(create.Name, keyed, sink, letters, create.Keep, stop);
+                : await rows.PlanAsync(create.Name, keyed, create.Query.Folder, sink, letters, create.Keep, stop);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
@@ -14,15 +13,6 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 internal sealed class TableRefresh(
     StreamPlanner planner, SqlPipelines pipelines, StreamServices services, StreamFinder finder, IGrainFactory grains)
 {
-    /// <summary>The warning that a stream does not follow the tables that it joins, or null if it joins none.</summary>
-    public static string? Warning(string stream, ContinuousPlan query, DateTimeOffset copiedAt) =>
-        Warning(query.Tables, copiedAt, $"after ALTER STREAM {stream} REFRESH");
-
-    public static string? Warning(IReadOnlyList<JoinedTable> tables, DateTimeOffset copiedAt, string when = "if you create it again") =>
-        tables.Count == 0 ? null : string.Create(
-            CultureInfo.InvariantCulture,
-            $"The stream joins a copy of {Origins(tables)} from {copiedAt:u}. It sees later changes only {when}.");
-
     public async Task<string> RunAsync(StreamPlan stream, StatementAttempt attempt, CancellationToken stop)
     {
         var code = stream.Sql is null ? null : await services.CodeOfAsync(stream);
@@ -32,7 +22,6 @@ internal sealed class TableRefresh(
         if (code is not { HasTables: false } || code.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })
             throw new SqlFailedException($"The stream {stream.Name} joins no copy of a table or file, so there is nothing to refresh.");
 
-        var copiedAt = services.Time.GetUtcNow();
         var query = await planner.RefreshAsync(JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!, stop);
         attempt.Warnings.AddRange(query.Warnings);
         await attempt.WaitForPermitAsync(isIdempotent: true, stop);
@@ -44,7 +33,6 @@ internal sealed class TableRefresh(
         {
             Pipeline = fresh.Pipeline,
             Revision = attempt.Id,
-            Warning = Warning(stream.Name, query, copiedAt),
 
             // A read of the view may still need the old copies, so they stay until the next refresh.
             Documents = [.. fresh.Documents!, .. settings.Tables],

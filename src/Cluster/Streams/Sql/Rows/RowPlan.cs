@@ -22,6 +22,10 @@ internal sealed record RowPlan(RowTablePlan[] Tables, RowStep[] Steps, RowSource
     /// <summary>The names and documents of the copies of tables that the steps read.</summary>
     public Dictionary<string, string> Copies { get; init; } = [];
 
+    /// <summary>Where the copies come from, which only the silo reads. Null without copies, and in the plans that 0.5.0 stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Origins { get; init; }
+
     [JsonIgnore]
     public int Result => Tables.Length - 1;
 
