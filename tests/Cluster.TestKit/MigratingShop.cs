@@ -67,9 +67,12 @@ internal sealed class MigratingShop(string server, int seed)
         await RunAsync($"{before}; {History[^1]}; {(before is "" ? "" : Change())}");
     }
 
-    /// <summary>Waits until each copy equals its source without a warning. One that says why it has stopped is refilled.</summary>
+    /// <summary>Waits until the copies have the names of the tables, and each equals its source without a warning.</summary>
     public async Task CheckAsync(ClusterSql sql, StreamJob stream)
     {
+        await Eventually.GivesAsync(
+            async () => (await sql.QueryAsync(SqlQuery.FromText("SHOW TABLES"))).Rows.Select(row => $"{row[0]}").Where(IsCopy).ToHashSet(),
+            copies => copies.SetEquals(_tables.Select(table => table.Name)));
         foreach (var table in _tables)
         {
             var (expected, seen) = (await ReadSourceAsync(Connection, $"SELECT * FROM {table.Name}"), "");
@@ -87,12 +90,6 @@ internal sealed class MigratingShop(string server, int seed)
                 var (rows, warnings) = await ReadCopyAsync(sql, copy.Table);
                 var (ours, theirs) = (rows.Split('\n'), expected.Split('\n'));
                 seen += $"\n{warnings}\nmissing: {theirs.Except(ours).FirstOrDefault()}\nextra: {ours.Except(theirs).FirstOrDefault()}";
-                if (copy.State == TableCopyState.Stopped && warnings.Contains("REFRESH", StringComparison.Ordinal))
-                {
-                    History.Add($"-- {warnings}");
-                    await sql.ExecuteAsync(SqlQuery.FromText($"ALTER STREAM {stream.Name} REFRESH {copy.Table}"));
-                }
-
                 return rows == expected && warnings is "";
             }
         }
@@ -117,6 +114,8 @@ internal sealed class MigratingShop(string server, int seed)
         _tables.Add(new(kind) { Name = NewName(kind) });
         return _tables[^1].Name;
     }
+
+    private bool IsCopy(string name) => _tables.Exists(table => name.StartsWith($"{table.Kind}{seed}_", StringComparison.Ordinal));
 
     private string NewName(string kind) => $"{kind}{seed}_{_names++}";
 

@@ -64,7 +64,7 @@ public sealed class DatabaseStreamFaultTests
     }
 
     [LongestFact(Timeout = 900_000)]
-    public async Task Copies_UnderRandomMigrationsAndKills_EqualTheirSources_OrSayWhyNot()
+    public async Task Copies_UnderRandomMigrationsAndKills_EqualTheirSources_WithoutAPerson()
     {
         await using var server = await PostgresServer.TryStartAsync("wal_level=logical");
         Assert.SkipWhen(server is null, PostgresServer.WhyNot);

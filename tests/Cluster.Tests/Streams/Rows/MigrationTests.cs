@@ -188,7 +188,7 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Copies_UnderRandomMigrations_EqualTheirSources_OrSayWhyNot(int seed)
+    public async Task Copies_UnderRandomMigrations_EqualTheirSources_WithoutAPerson(int seed)
     {
         var shop = new MigratingShop(As("postgres"), seed);
         await shop.CreateAsync();
