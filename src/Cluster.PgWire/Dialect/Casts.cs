@@ -33,13 +33,15 @@ internal static class Casts
     public static Term Typed(Term value) => Convert(value, value.Type ?? PgType.Text);
 
     public static Term Implicit(Term value, PgType type) => IsImplicit(value.Type, type)
+        || (value.Type?.Source?.Element is not null && type.Element is not null && IsImplicit(ArrayTexts.Open(value).Type, type))
         ? Convert(value, type)
         : throw new PgException(SqlState.TypeMismatch, $"A value is {value.Type!.SqlName} where {type.SqlName} is needed. Add a cast.");
 
     /// <summary>Converts a value for a table's column.</summary>
     public static Term Assign(Term value, Term column)
     {
-        var type = column.Type!;
+        // A table that has been a copy stores the text of such a column.
+        var type = column.Original is null ? column.Type! : PgType.Text;
         var isStoredAlike = type.DuckName == value.Type?.DuckName;
         var isAssignable = isStoredAlike || IsImplicit(type, value.Type ?? type);
         var converts = type == PgType.Text || isAssignable;
@@ -50,6 +52,7 @@ internal static class Casts
     /// <summary>Converts values to their common type, as for CASE and UNION.</summary>
     public static List<Term> Unify(IReadOnlyList<Term> values)
     {
+        values = CopiedTypes.Align(values);
         var type = values.Select(value => value.Type).OfType<PgType>().DefaultIfEmpty(PgType.Text)
             .Aggregate((common, next) => IsImplicit(common, next) ? next : common);
         var converted = values.Select(value => Implicit(value, type)).ToList();
@@ -66,16 +69,17 @@ internal static class Casts
     }
 
     /// <summary>Converts the operands of a comparison. Integers stay as they are, so that a filter can skip files.</summary>
-    public static List<Term> Comparable(IReadOnlyList<Term> values)
+    public static List<Term> Comparable(IReadOnlyList<Term> values, string symbol = "=")
     {
         if (values.All(value => IsInteger(value.Type)))
             return [.. values];
 
         var types = values.Select(value => value.Type?.Name).OfType<string>().Distinct().ToList();
-        if (types.Exists(type => type.Contains("json", StringComparison.Ordinal)))
-            throw Translator.Refusal("a comparison of JSON");
+        if (types.Contains("json"))
+            throw Translator.Refusal("a comparison of json. Cast it to jsonb");
 
-        return types.Count < 2 || !types.Contains("float4") ? Unify(values).ConvertAll(Intervals.Key)
+        var isOrder = symbol is "<" or "<=" or ">" or ">=";
+        return types.Count < 2 || !types.Contains("float4") ? Unify(values).ConvertAll(one => isOrder ? Keys.Sorted(one) : Keys.Equal(one))
             : values.Count == 2 ? [.. values.Select(value => Implicit(value, PgType.Float8))]
             : throw Translator.Refusal("a list that mixes real with other types");
     }
@@ -100,12 +104,14 @@ internal static class Casts
         {
             _ when value.Type == type => value,
             ("unknown", _) => Constant(value.Text, type),
+            _ when CopiedTypes.Convert(value, type) is { } converted => converted,
             ("text", _) or ("int2" or "int4" or "int8", "text" or "int4" or "int8" or "numeric") when value.IsConstant =>
                 Constant(value.Text, type),
             _ when value.Items is { } items && type.Element is { } element =>
                 ArrayOf([.. items.Select(one => Convert(one, element))], element),
             (['_', ..], ['_', ..]) when Convert(value.Like("item") with { Type = value.Type!.Element }, type.Element!) is var item =>
                 item.Like($"list_transform({value.Sql}, lambda item: {item.Sql})") with { Type = type },
+            ("text", _) when type.Source is { IsCaseless: true } => new(value.Sql, type),
             ("text", _) when FormOf(type) is var (pattern, example) => Parse(value, type, pattern, example),
             ("timestamptz", "text") when !LocalTimes.IsUtc => LocalTimes.TextOf(value),
             ("timestamptz", "date" or "timestamp") => Native(value.Like(LocalTimes.ClockAt(value.Sql)), type),
@@ -152,6 +158,9 @@ internal static class Casts
             CheckJson(text);
 
         var value = Term.Untyped(text);
+        if (type.Source is not null)
+            return CopiedTypes.Constant(value, type);
+
         if (text is null || FormOf(type) is not var (pattern, example))
             return value with { Type = type, Sql = text is not null && type == PgType.Text ? value.Sql : Native(value, type).Sql };
 

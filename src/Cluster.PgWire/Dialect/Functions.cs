@@ -19,12 +19,14 @@ internal static partial class Functions
 
     public static Term Call(string name, List<Term> arguments, CallClauses? clauses = null)
     {
-        clauses ??= new();
+        (clauses, arguments) = (clauses ?? new(), CopiedTypes.ArgumentsOf(name, arguments));
         return (name, arguments) switch
         {
             ("avg", [{ TypeName: "int2" or "int4" or "int8" or "numeric" }]) => Numerics.Apply(
                 "/", Call("sum", [Casts.Convert(arguments[0], PgType.Numeric)], clauses), Call("count", arguments, clauses)),
             ("avg", [{ TypeName: "interval" }]) => Call("/", [Call("sum", arguments, clauses), Call("count", arguments, clauses)]),
+            ("min" or "max", [{ Type.Source: not null } value]) =>
+                value.Like($"arg_{name}{clauses.Before}{value.Repeated()}, {Keys.Sorted(value).Sql}{clauses.After}"),
             ("sum", [{ TypeName: "interval" }]) when clauses.IsDistinct => throw Translator.Refusal("DISTINCT in a sum of intervals"),
             ("percentile_cont" or "percentile_disc", [{ Items: [_, ..] fractions }, var value]) =>
                 Statistics.Percentiles(name, fractions, value, clauses),
@@ -40,9 +42,9 @@ internal static partial class Functions
             ("format", [var format, .. var values]) => Texts.Format(Casts.Implicit(format, PgType.Text), values),
             ("coalesce", [_, ..]) => Numerics.Choice(Casts.Unify(arguments), all => $"coalesce({string.Join(", ", all)})"),
             ("greatest" or "least", [_, ..]) when Casts.Unify(arguments) is var all =>
-                Intervals.AreIn(all[0]) ? Intervals.Extreme(name, all) : all[0].Like($"{name}({Term.List(all)})"),
-            ("array_position", [{ TypeName: "_interval" } array, var item]) =>
-                Resolve(name, [Intervals.Key(array), Intervals.Key(Casts.Implicit(item, array.Type!.Element!))], clauses),
+                Keys.HaveOwnOrder(all[0]) ? Keys.Extreme(name, all) : all[0].Like($"{name}({Term.List(all)})"),
+            ("array_position", [{ Type.Element: not null } array, var item]) when Keys.AreComputed(array) =>
+                Resolve(name, [Keys.Equal(array), Keys.Equal(Casts.Implicit(item, array.Type!.Element!))], clauses),
             ("nullif", [var value, var other]) => NullIf(value, other),
             ("mod", [var left, var right]) => Operators.Apply("%", left, right),
             ("concat", [_, ..]) or ("concat_ws", [{ TypeName: "text" or "unknown" }, _, ..]) =>
@@ -62,7 +64,9 @@ internal static partial class Functions
     public static bool ReadsRows(string name) => Overloads[name].Any(one => one.Sql.Contains('{'));
 
     private static string Output(Term value) =>
-        value.Type == PgType.Bool ? $"left({value.Sql}::VARCHAR, 1)" : Casts.Convert(value, PgType.Text).Sql;
+        value.Type == PgType.Bool ? $"left({value.Sql}::VARCHAR, 1)"
+        : value.Type?.Source is not null ? CopiedTypes.TextOf(value)
+        : Casts.Convert(value, PgType.Text).Sql;
 
     private static Term Outputs(Term array) => new(
         $"list_transform({array.Sql}, lambda item: {Output(array.Like("item") with { Type = array.Type!.Element })})",
@@ -128,7 +132,9 @@ internal static partial class Functions
             var one when chosen.Sql.AsSpan().Count(one) > 1 => values[one[1] - '1'].Repeated(),
             var one => values[one[1] - '1'].Sql,
         });
-        return result.Like($"CAST({sql} AS {result.DuckType})");
+
+        // After a cast, a view would show plain text.
+        return result.Like(result.Type!.Source is null ? $"CAST({sql} AS {result.DuckType})" : $"({sql})");
     }
 
     private static Term InCode(string name, List<Term> values, Term result, CallClauses clauses)

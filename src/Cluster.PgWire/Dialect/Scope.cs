@@ -28,8 +28,8 @@ internal sealed class Scope(Scope? outer)
     /// <summary>The places in the statement at which WINDOW defines names.</summary>
     public Dictionary<string, int> Windows { get; } = [];
 
-    /// <summary>The keys of GROUP BY that are intervals. Their lengths form the groups, so each needs an aggregate.</summary>
-    public HashSet<string> GroupedIntervals { get; set; } = [];
+    /// <summary>The keys of GROUP BY whose <see cref="Keys"/> form the groups, so that each needs an aggregate.</summary>
+    public HashSet<string> ComputedKeys { get; set; } = [];
 
     /// <summary>The same subquery gets the same aliases wherever it stands in a query, as GROUP BY needs.</summary>
     public string NewAlias() => $"_t{Level}_{_aliases++}";
@@ -45,8 +45,8 @@ internal sealed class Scope(Scope? outer)
         ?? throw new PgException(SqlState.UnknownColumn, $"The column {$"{table}.{name}".TrimStart('.')} does not exist.");
 
     /// <summary>Returns an expression as the rows after GROUP BY have it.</summary>
-    public Term Grouped(Term value) => Intervals.AreIn(value) && GroupedIntervals.Contains(value.Sql)
-        ? value with { Sql = $"any_value({value.Sql})", Items = null }
+    public Term Grouped(Term value) => Keys.AreComputed(value) && ComputedKeys.Contains(value.Sql)
+        ? value with { Sql = $"any_value({value.Sql})", Items = null, Original = null }
         : value;
 
     public IEnumerable<Term> Visible(string? table) =>
@@ -55,6 +55,7 @@ internal sealed class Scope(Scope? outer)
     private Term? Find(string? table, string name, StringComparison comparison) =>
         Visible(table).Where(column => column.Name.Equals(name, comparison)).ToList() switch
         {
+            [{ IsGenerated: true }] => throw new PgException(SqlState.UnknownColumn, SourceType.Missing(name)),
             [var only] => only,
             [] => table is not null && Visible(table).Any() ? null : outer?.Find(table, name, comparison),
             _ => throw new PgException(SqlState.AmbiguousColumn, $"Several columns are called {name}. Put the table's name before it."),

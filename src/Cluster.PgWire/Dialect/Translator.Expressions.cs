@@ -76,10 +76,11 @@ internal sealed partial class Translator
             case "::":
                 return Cast(left);
             case "[":
+                left = ArrayTexts.Open(left);
                 var index = Casts.Implicit(Expression(), PgType.Int8).Repeated();
                 _reader.Expect("]");
                 var item = left.Like($"CASE WHEN {index} > 0 THEN list_extract({left.Sql}, {index}) END").Named(left.Name);
-                return item with { Type = left.Type?.Element ?? throw Refusal($"a subscript of {left.TypeName}") };
+                return item with { Type = left.Type?.Element ?? throw Refusal($"a subscript of {left.Type?.SqlName ?? left.TypeName}") };
             case "collate":
                 return _reader.Name() is "C" or "default" ? Casts.Implicit(left, PgType.Text) : throw Refusal("this collation");
             case "at":
@@ -127,7 +128,7 @@ internal sealed partial class Translator
     {
         var rows = Project(OneColumn(), (column, _) =>
         {
-            var both = Casts.Comparable([value, Casts.Typed(column)]);
+            var both = Casts.Comparable([value, Casts.Typed(column)], symbol);
             value = both[0];
             return both[1];
         });
@@ -202,10 +203,20 @@ internal sealed partial class Translator
             ("time" or "timestamp" or "timestamptz", [6]) => (name, []),
             _ => (name, size),
         };
-        var type = PgType.Named(name) is { Name: not ("bpchar" or "name" or "oid") } known ? known : throw Refusal($"the type {name}");
+        var type = PgType.Named(name) is { Name: not ("bpchar" or "name" or "oid") } known
+            ? known
+            : FindCopiedType(name) ?? throw Refusal($"the type {name}");
         ThrowIfIntervalField(type);
-        return (Casts.Plain(_reader.Take("[", "]") ? type.ToArray() : type), name == "varchar" ? name : type.Name, size);
+        var label = name == "varchar" || type.Source is not null ? name : type.Name;
+        return (Casts.Plain(_reader.Take("[", "]") ? type.ToArray() : type), label, size);
     }
+
+    /// <summary>A cast can name an enum or citext if a table of the statement has that type.</summary>
+    private PgType? FindCopiedType(string name) => sources.Values.SelectMany(columns => columns)
+        .Select(column => SourceType.Parse(column.Type)).Select(type => type?.Element ?? type)
+        .FirstOrDefault(type => type is { IsEnum: true } or { IsCaseless: true } && SqlToken.Unquoted(type.Name) == name) is { } found
+        ? PgType.Of(found)
+        : null;
 
     /// <summary>The field would be taken for an alias.</summary>
     private void ThrowIfIntervalField(PgType? type)

@@ -25,7 +25,7 @@ internal sealed partial class Translator
 
         // The keys before the first set follow its rules too.
         sql = hasSets ? ReadAt(start, Elements) : sql;
-        _scope.GroupedIntervals = [.. keys.Where(Intervals.AreIn).Select(key => key.Sql)];
+        _scope.ComputedKeys = [.. keys.Where(Keys.AreComputed).Select(key => key.Sql)];
         return $" GROUP BY {sql}";
 
         string Elements() => string.Join(", ", _reader.List(() => Nested(Element)));
@@ -44,16 +44,16 @@ internal sealed partial class Translator
             keys.Add(key);
             return value.Sql.Contains($"{Functions.Unnest}(", StringComparison.Ordinal)
                 ? throw Refusal("unnest as a key of GROUP BY. Put it into FROM, or into a subquery")
-                : (hasSets ? KeyOfSet(value) : Intervals.Key(key)).Sql;
+                : (hasSets ? KeyOfSet(value) : Keys.Equal(key)).Sql;
         }
     }
 
     /// <summary>To make a key NULL, DuckDB must find its very expression. It would take a column's number for another key.</summary>
     private static Term KeyOfSet(Term key)
     {
-        var isRewritten = key.IsPadded || key.Items is not null || Intervals.AreIn(key);
+        var isRewritten = key.IsPadded || key.Items is not null || Keys.AreComputed(key);
         return !key.IsConstant && !isRewritten ? key : throw Refusal(
-            "a constant, an interval, a listed array or a numeric of varying scale as a key of grouping sets. Cast it to numeric(p, s), "
+            $"a constant, a listed array or this {key.Type?.SqlName} as a key of grouping sets. Cast a numeric to numeric(p, s), "
             + "or group by something else");
     }
 }

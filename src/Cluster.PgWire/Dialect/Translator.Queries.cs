@@ -17,9 +17,9 @@ internal sealed partial class Translator
         return new($"SELECT {Items(columns)} FROM ({rows.Sql}) _q", columns);
     }
 
-    /// <summary>A result's column as a key: its number, or for an interval its expression.</summary>
+    /// <summary>A result's column as a key: its number, or its expression if <see cref="Keys"/> may need it.</summary>
     private static Term KeyAt(List<Term> columns, int position) =>
-        Intervals.AreIn(columns[position - 1]) ? columns[position - 1] : new($"{position}", null);
+        Keys.HaveOwnOrder(columns[position - 1]) ? columns[position - 1] : new($"{position}", null);
 
     private static PgException WrongCount() => new(SqlState.SyntaxError, "The numbers of columns differ.");
 
@@ -50,8 +50,8 @@ internal sealed partial class Translator
         var (rows, from) = SetOperation(isIntersection: false);
 
         // ORDER BY can compute a key only from the columns of a SELECT.
-        rows = from is null && rows.Columns.Exists(Intervals.AreIn) ? Project(rows, (column, _) => column) : rows;
-        var order = Within(from ?? new(_scope), () => OrderBy(() => Intervals.Key(OutputKey(rows.Columns, prefersInput: false)).Sql));
+        rows = from is null && rows.Columns.Exists(Keys.HaveOwnOrder) ? Project(rows, (column, _) => column) : rows;
+        var order = Within(from ?? new(_scope), () => OrderBy(() => Keys.Sorted(OutputKey(rows.Columns, prefersInput: false)).Sql));
         return rows with { Sql = Counted(new(with + rows.Sql + order + Limits(), null)).Sql };
     });
 
@@ -67,7 +67,7 @@ internal sealed partial class Translator
             var pairs = left.Columns.Count == right.Columns.Count
                 ? left.As("_q").Zip(right.As("_q"), (one, other) => Casts.Unify([one, other])).ToList()
                 : throw WrongCount();
-            pairs = operation == "union all" ? pairs : pairs.ConvertAll(pair => pair.ConvertAll(Intervals.Checked));
+            pairs = operation == "union all" ? pairs : pairs.ConvertAll(pair => pair.ConvertAll(Keys.Checked));
             var (first, second) = (Project(left, (_, i) => pairs[i][0] with { Column = null }), Project(right, (_, i) => pairs[i][1]));
 
             // A long chain stays flat while its types hold.
@@ -107,11 +107,11 @@ internal sealed partial class Translator
         var (items, from) = BeforeFrom(SelectList);
         var where = Clause("where");
         var groups = GroupBy(items);
-        items = _scope.GroupedIntervals.Count > 0 ? ReadAt(start, SelectList) : items;
+        items = _scope.ComputedKeys.Count > 0 ? ReadAt(start, SelectList) : items;
         var unique = on > 0 ? ReadAt(on, () => _reader.InParentheses(() => _reader.List(() => OutputKey(items, prefersInput: false))))
-            : distinct == "distinct" && items.Exists(Intervals.AreIn) ? [.. items.Select((_, i) => KeyAt(items, i + 1))]
+            : distinct == "distinct" && items.Exists(Keys.AreComputed) ? [.. items.Select((_, i) => KeyAt(items, i + 1))]
             : [];
-        distinct += unique.Count > 0 ? $" ON ({Term.List(unique.Select(Intervals.Key))})" : "";
+        distinct += unique.Count > 0 ? $" ON ({Term.List(unique.Select(Keys.Equal))})" : "";
         var having = Clause("having");
         WindowClause(_ => WindowDefinition(_reader.Position));
         return new($"SELECT {distinct} {Items(items)}{from}{where}{groups}{having}", items);
@@ -147,7 +147,9 @@ internal sealed partial class Translator
         var table = !isQualifiedStar ? null : dots == 1 ? _reader.Name() : _reader.TableName();
         if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
         {
-            return _scope.Visible(table).Select(_scope.Grouped).Select(Counted).ToList() is [_, ..] all
+            Warnings.UnionWith(_scope.Visible(table).Where(column => column.IsGenerated).Select(column => SourceType.Missing(column.Name)));
+            return _scope.Visible(table).Where(column => !column.IsGenerated).Select(_scope.Grouped).Select(Counted).ToList()
+                is [_, ..] all
                 ? all
                 : throw new PgException(SqlState.UnknownTable, $"FROM has no table {table}.");
         }
@@ -158,7 +160,7 @@ internal sealed partial class Translator
 
     private string Clause(string keyword) => _reader.Take(keyword) ? $" {keyword} {Condition()}" : "";
 
-    private string Key() => Intervals.Key(KeyValue()).Sql;
+    private string Key() => Keys.Equal(KeyValue()).Sql;
 
     private Term KeyValue() =>
         Casts.Typed(Expression()) is var key && key.IsConstant ? key with { Sql = $"CAST({key.Sql} AS {key.DuckType})" } : key;

@@ -6,6 +6,9 @@ internal sealed partial class Translator
     /// <summary>Returns a column of a table or a file, as a value of the DuckDB type that stands for its PostgreSQL type.</summary>
     public static Term Stored(string table, string name, string duckType)
     {
+        if (SourceType.Parse(duckType) is { } source)
+            return CopiedTypes.Read($"{table}.{SqlText.Identifier(name)}", source).Named(name);
+
         var column = PgColumn.Of(name, duckType);
         var value = new Term($"{table}.{SqlText.Identifier(name)}", column.Type) { Column = column }.Named(name);
         if (column.Modifier > 0)
@@ -131,7 +134,7 @@ internal sealed partial class Translator
 
     private string Series(string name, string alias)
     {
-        var arguments = _reader.InParentheses(() => _reader.List(Expression));
+        var arguments = CopiedTypes.ArgumentsOf(name, _reader.InParentheses(() => _reader.List(Expression)));
         var isTime = name == "generate_series" && arguments.Count == 3 && !Casts.IsImplicit(arguments[0].Type, PgType.Int8);
         var bounds = Casts.Unify(isTime ? arguments[..2] : arguments);
         var type = isTime && bounds[0].TypeName == "date" ? PgType.Named("timestamptz")! : bounds[0].Type!;
@@ -141,7 +144,7 @@ internal sealed partial class Translator
             ("generate_series", "int4" or "int8", 2 or 3) => (bounds[0], bounds),
             (_, "timestamp" or "timestamptz", _) when isTime =>
                 (new Term("", type), [.. bounds, Casts.Implicit(arguments[2], PgType.Named("interval")!)]),
-            _ => throw Refusal($"this call of {name} in FROM"),
+            _ => throw Refusal($"this call of {name} with {type.SqlName} in FROM"),
         };
         var item = value.Like($"CAST({alias}.c0 AS {value.DuckType})");
         if (isTime && type.Name == "timestamptz" && !LocalTimes.IsUtc)

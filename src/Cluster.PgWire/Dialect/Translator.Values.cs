@@ -29,6 +29,8 @@ internal sealed partial class Translator
                 Functions.Call(name, []).Named(name),
             ("current_user" or "session_user", _) => Casts.Typed(Term.Untyped(login.User)).Named(_reader.Read()),
             (_, "(") => Call(_reader.Name()),
+            (_, ".") when _reader.Peek(3) == "(" => throw new PgException(
+                SqlState.UnknownFunction, $"The function {_reader.Next}.{_reader.Peek(2)} does not exist. Cluster has only built-in ones."),
             ("timestamp" or "time", "with" or "without") or ("double", "precision") or (_, ['\'', ..]) => TypedLiteral(),
             _ => _reader.SeesName ? Column() : throw _reader.Unexpected(),
         };
@@ -99,19 +101,19 @@ internal sealed partial class Translator
         if (name == "cast")
             return _reader.InParentheses(() => Expression() is var value && _reader.Take("as") ? Cast(value) : throw _reader.Unexpected());
 
-        var grouped = _scope.GroupedIntervals;
-        _scope.GroupedIntervals = grouped.Count > 0 && SeesAggregate(name) ? [] : grouped;
+        var grouped = _scope.ComputedKeys;
+        _scope.ComputedKeys = grouped.Count > 0 && SeesAggregate(name) ? [] : grouped;
         _reader.Expect("(");
         var isDistinct = _reader.TakeAny("distinct", "all") == "distinct";
         var countsRows = name == "count" && _reader.Take("*");
         var arguments = countsRows || _reader.Next == ")" ? [] : Arguments(ref name);
-        arguments = name == "count" ? arguments.ConvertAll(Intervals.Key) : arguments;
+        arguments = name == "count" && isDistinct ? arguments.ConvertAll(Keys.Equal) : arguments;
 
         // PostgreSQL removes duplicates by sorting.
         var collectsDistinct = isDistinct && name is "array_agg" or "string_agg" && arguments is [{ IsConstant: false }, ..];
         var order = _reader.Next != "order" && collectsDistinct
             ? $" ORDER BY {arguments[0].Sql}"
-            : OrderBy(Key);
+            : OrderBy(() => Keys.Sorted(KeyValue()).Sql);
         _reader.Expect(")");
         var isOrderedSet = name is "percentile_cont" or "percentile_disc" or "mode";
         var hasModifiers = isDistinct || order is not "";
@@ -121,7 +123,7 @@ internal sealed partial class Translator
         order = isOrderedSet ? _reader.InParentheses(() => WithinGroup(arguments)) : order;
         var filter = _reader.Take("filter") ? $" FILTER ({_reader.InParentheses(() => Clause("where"))})" : "";
         var window = !_reader.Take("over") ? "" : isOrderedSet ? throw Refusal($"OVER for {name}") : Over();
-        _scope.GroupedIntervals = grouped;
+        _scope.ComputedKeys = grouped;
         return Functions.Call(name, arguments, new(isDistinct ? "(DISTINCT " : "(", $"{order}){filter}{window}")).Named(name);
     }
 
@@ -132,7 +134,7 @@ internal sealed partial class Translator
         arguments.Add(KeyValue());
         var direction = _reader.TakeAny("asc", "desc");
         _ = _reader.Take("nulls", "first") || _reader.Take("nulls", "last");
-        var key = Intervals.Key(arguments[^1]).Sql;
+        var key = Keys.Sorted(arguments[^1]).Sql;
 
         // With a single descending key, DuckDB would take a constant value of mode for a fraction, and return 1 minus it.
         return $" ORDER BY {key} {direction} NULLS LAST{(arguments.Count == 1 && direction == "desc" ? $", {key}" : "")}";

@@ -37,7 +37,7 @@ internal sealed partial class Translator
             throw WrongWindow("A window cannot extend one that has a frame, or replace its ORDER BY.");
 
         var key = window.Key;
-        var order = window.Order + OrderBy(() => Intervals.Key(key = KeyValue()).Sql);
+        var order = window.Order + OrderBy(() => Keys.Sorted(key = KeyValue()).Sql);
         return new Window(window.Partition, order, key, Frame(_reader.Next == "range" ? key : null));
     });
 

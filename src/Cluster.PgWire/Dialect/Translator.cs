@@ -44,6 +44,9 @@ internal sealed partial class Translator(
     /// <summary>The table or view of a DROP with CASCADE or RESTRICT, which is right only if no view uses it.</summary>
     public string? Dropped { get; private set; }
 
+    /// <summary>What the client should know of the translated statement.</summary>
+    public HashSet<string> Warnings { get; } = [];
+
     public static PgException Refusal(string what) => new(SqlState.NotSupported, $"Cluster does not support {what}. {Advice}");
 
     /// <summary>Returns null for a statement of Cluster's own, or one without expressions and types.</summary>
@@ -81,7 +84,7 @@ internal sealed partial class Translator(
 
         var query = with.Length > 0 && _reader.Next is "with" or "(" ? Project(Query(), (column, _) => column) : Query();
         return new(with + query.Sql, query.Columns.ConvertAll(column =>
-            new PgColumn(column.Name, column.Type ?? PgType.Text, column.Column?.Modifier ?? -1) { IsPadded = column.IsPadded }));
+            new PgColumn(column.Name, column.Type?.Shown ?? PgType.Text, column.Column?.Modifier ?? -1) { IsPadded = column.IsPadded }));
     }
 
     private Term Counted(Term term) => (_characters += term.Sql.Length) <= MaxCharacters ? term : throw TooLarge();

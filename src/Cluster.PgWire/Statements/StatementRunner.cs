@@ -97,7 +97,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         cancellationToken);
 
     public Task<List<Term>> DescribeTableAsync(string table, CancellationToken cancellationToken) => RunAsync(
-        async stop => (await LookUpAsync(table, stop)).ConvertAll(column => Translator.Stored(table, column.Name, column.Type)),
+        async stop => (await LookUpAsync(table, "", stop)).ConvertAll(column => Translator.Stored(table, column.Name, column.Type)),
         cancellationToken);
 
     public Task<ResultSet> QueryAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
@@ -189,6 +189,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 if (translation is null)
                     statement.Declare([]);
 
+                translator.Warnings.Where(_ => values is not null).ToList().ForEach(warn);
                 if (values is not null && translator.Dropped is { } dropped)
                     Translator.ThrowIfViewsUse(dropped, await backend.ListTablesAsync(withColumns: false, stop));
 
@@ -215,7 +216,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         {
             try
             {
-                sources[source] = await LookUpAsync(source, stop);
+                sources[source] = await LookUpAsync(source, SourceType.Request, stop);
             }
             catch (PgException e)
                 when (e.Message.Contains(Shared.TypeNote.Outdated, StringComparison.Ordinal) && !views.ContainsKey(source))
@@ -232,8 +233,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         return translation with { Sql = FixedClock.Replace(sql, "get_current_timestamp", _requestedAt) };
     }
 
-    private async Task<List<(string Name, string Type)>> LookUpAsync(string source, CancellationToken stop) =>
-        Transaction.ColumnsOf(source) ?? await LocateErrorAsync(Transaction.DescribeAsync($"FROM {source}", stop), null, null);
+    private async Task<List<(string Name, string Type)>> LookUpAsync(string source, string request, CancellationToken stop) =>
+        Transaction.ColumnsOf(source) ?? await LocateErrorAsync(Transaction.DescribeAsync($"FROM {source}{request}", stop), null, null);
 
     /// <summary>Prepares parameters for DuckDB's SQL. Some may have got a type since they were bound.</summary>
     private Task<List<Parameter>> TypeAsync(Statement statement, List<Parameter> values, CancellationToken stop) =>

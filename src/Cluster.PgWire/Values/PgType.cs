@@ -42,6 +42,14 @@ internal sealed record PgType(int Oid, int ArrayOid, string Name, string SqlName
     /// <summary>The type of an array's elements; null for other types.</summary>
     public PgType? Element { get; private init; }
 
+    /// <summary>Set for a type of a copy's source that DuckDB lacks. Clients get its values as text.</summary>
+    public SourceType? Source { get; private init; }
+
+    /// <summary>The type that stands for this one in a result.</summary>
+    public PgType Shown => Source is not null ? Text : Element?.Shown.ToArray() ?? this;
+
+    public static PgType Of(SourceType source) => Text with { Name = "copied", SqlName = source.Name, Source = source };
+
     public PgType ToArray() => new(ArrayOid, 0, $"_{Name}", $"{SqlName}[]", -1, $"{DuckName}[]") { Element = this };
 
     /// <summary>Returns the type of a parameter, or null if the client did not specify one.</summary>

@@ -1,0 +1,229 @@
+using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Streams.Outputs;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
+using Cluster.Tests.PgWire;
+using Cluster.Tests.Streams.Statements;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace Cluster.Tests.Streams.Rows;
+
+/// <summary>The columns of copies and of <c>follow_postgres</c> keep their meaning, or their use is refused.</summary>
+[Collection(nameof(StreamSilos))]
+public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
+{
+    private const string Key = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11";
+
+    [LongFact]
+    public async Task Copy_InTheDatabasePostgresql_AnswersAsItsSource()
+    {
+        var table = await CreateTicketsAsync();
+        await MirrorAsync(table);
+        await using var endpoint = new ClusterEndpoint(Sql);
+        await using var source = await OpenAsync();
+        var copy = await endpoint.ConnectAsync("postgresql");
+        await AreEqualAsync(
+            "SELECT * FROM # ORDER BY priority",
+            $"SELECT count(*) FILTER (WHERE token = '{Key.ToUpperInvariant()}'), count(*) FILTER (WHERE token = '{Key}'::uuid) FROM #",
+            "SELECT max(priority), max(took), avg(took), max(price), sum(price::numeric), sum(length(body)), count(DISTINCT email) FROM #",
+            $"SELECT priority >= 'medium'::{table}_prio, took > '3 days', email = 'INFO@example.org' FROM # ORDER BY id",
+            "SELECT id FROM # WHERE doc = '{\"k\":1}' ORDER BY id",
+            "SELECT doc->>'k', doc->'k', doc @> '{\"k\":1}', 'a' = ANY(tags), tags @> '{a}', tags @> ARRAY['b'] FROM # ORDER BY id",
+            "SELECT tag, count(*) FROM #, unnest(tags) tag GROUP BY 1 ORDER BY 1",
+            "SELECT priority, count(*) FROM # GROUP BY ROLLUP (priority) ORDER BY 1",
+            "SELECT lower(email), max(priority) FROM # GROUP BY email ORDER BY 2");
+        Assert.Equal("2", await ClusterEndpoint.ReadAsync(
+            copy, $"SELECT id FROM {table} WHERE email = $1::citext AND priority > $2", Text("INFO@example.org"), Text("low")));
+
+        // A view keeps the type of a column that it shows, whichever database created it.
+        await Sql.RunAsync($"CREATE VIEW {table}_plain AS SELECT id, priority AS level FROM {table}");
+        await ExecuteAsync(copy, $"CREATE VIEW {table}_sorted AS SELECT max(priority) AS top FROM {table}");
+        await ExecuteAsync($"ALTER TYPE {table}_prio ADD VALUE 'average' BEFORE 'medium'; ALTER TYPE {table}_prio ADD VALUE 'critical'");
+        await ExecuteAsync($"UPDATE {table} SET priority = 'critical' WHERE id = 1");
+        await ExecuteAsync($"INSERT INTO {table} (id, priority) VALUES (4, 'average')");
+        await FollowsAsync(table);
+        Assert.Equal("4; 3; 2; 1", await ClusterEndpoint.ReadAsync(copy, $"SELECT id FROM {table}_plain ORDER BY level"));
+        Assert.Equal("critical", await ClusterEndpoint.ReadAsync(copy, $"SELECT top FROM {table}_sorted"));
+
+        var unknown = await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync(copy, $"SELECT public.joined(email) FROM {table}"));
+        Assert.StartsWith("The function public.joined does not exist.", unknown.MessageText, StringComparison.Ordinal);
+        await Sql.RunAsync($"DROP VIEW {table}_plain");
+        await Sql.RunAsync($"DROP VIEW {table}_sorted");
+
+        async Task AreEqualAsync(params string[] queries)
+        {
+            foreach (var query in queries.Select(query => query.Replace("#", table, StringComparison.Ordinal)))
+                Assert.Equal(await ClusterEndpoint.ReadAsync(source, query), await ClusterEndpoint.ReadAsync(copy, query));
+        }
+
+        static NpgsqlParameter Text(string value) => new() { Value = value };
+    }
+
+    [LongFact]
+    public async Task Copy_InDuckDbsSql_RefusesWhatItsTextWouldGetWrong()
+    {
+        var table = await CreateTicketsAsync();
+        await MirrorAsync(table);
+        (string Query, string Type)[] refused =
+        [
+            ("SELECT max(price) FROM #", "money"), ("FROM # ORDER BY took", "interval"), ("SELECT DISTINCT email FROM #", "citext"),
+            ("SELECT max(p) FROM (SELECT any_value(priority) AS p FROM # GROUP BY id)", $"{table}_prio"),
+            ("SELECT body::BLOB FROM #", "bytea"), ("FROM # WHERE doc = '{}'", "jsonb"), ("SELECT tags[1] FROM #", "text[]"),
+            ("SUMMARIZE #", $"{table}_prio"), ("SELECT count(*) FROM # a NATURAL JOIN # b", "interval"),
+            ("SELECT max(t) FROM # t", $"{table}_prio"),
+        ];
+        foreach (var (query, type) in refused)
+        {
+            var failure = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query.Replace("#", table, StringComparison.Ordinal)));
+            Assert.Contains($"has the type {type} in PostgreSQL", failure.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal("high,1,10; low,1,9", await Sql.TextAsync(
+            $"SELECT priority, count(email), max(hour(starts)) FROM {table} WHERE priority IN ('low', 'high') GROUP BY ALL"));
+        Assert.Equal("10 days,2,UUID", await Sql.TextAsync(
+            $"SELECT max(took::INTERVAL), max(doc->>'k'), typeof(any_value(token)) FROM {table} WHERE email::VARCHAR > 'A'"));
+        Assert.Equal("VARCHAR", await Sql.TextAsync($"SELECT column_type FROM (DESCRIBE FROM {table}) WHERE column_name = 'price'"));
+        var chain = $"WITH RECURSIVE r AS (SELECT id, took FROM {table} WHERE id = 1 UNION ALL SELECT t.id, t.took FROM r JOIN {table} t "
+            + "ON t.id = r.id + 1) SELECT";
+        Assert.Equal("10 days", await Sql.TextAsync($"{chain} took FROM r WHERE id = 3"));
+        await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync($"{chain} max(took) FROM r"));
+        var stored = await Sql.ExecuteAsync(SqlQuery.FromText($"CREATE TABLE {table}_kept AS SELECT id, price FROM {table}"), Token);
+        Assert.Contains("no longer sorts or compares as PostgreSQL's money", Assert.Single(stored.Warnings), StringComparison.Ordinal);
+
+        // A former copy is the user's to change, and its columns still have their meaning.
+        await Sql.RunAsync($"DROP STREAM {Name}");
+        await Sql.RefusesAsync($"DELETE FROM {table} WHERE priority < 'medium'", $"{table}_prio");
+        await Sql.RunAsync($"UPDATE {table} SET took = '1 day' WHERE priority = 'low'");
+        Assert.Equal("1 day", await Sql.TextAsync($"SELECT took FROM {table} WHERE id = 1"));
+    }
+
+    [LongFact]
+    public async Task ContinuousQuery_RefusesWhatTheTextWouldGetWrong()
+    {
+        var table = await CreateTicketsAsync();
+        await ExecuteAsync($"ALTER TABLE {table} ADD twice int GENERATED ALWAYS AS (2 * id) STORED");
+        var (create, from) = ($"CREATE STREAM {Name} AS SELECT", $"FROM follow_postgres('shop', '{table}')");
+        await Sql.RefusesAsync($"{create} max(priority) AS top {from}", $"has the type {table}_prio");
+        await Sql.RefusesAsync($"{create} email, count(*) AS n {from} GROUP BY 1", "has the type citext");
+        await Sql.RefusesAsync($"{create} id {from} WHERE took > '3 days'", "has the type interval");
+        await Sql.RefusesAsync($"{create} sum(twice) AS n {from}", "twice is generated");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', '{table}')");
+        await Sql.BecomesAsync($"SELECT count(*) FROM {table}", "3");
+        await Sql.RefusesAsync($"CREATE STREAM other AS SELECT max(c.price) AS top {from} s JOIN {table} c USING (id)", "type money");
+        await Sql.RunAsync($"DROP STREAM {Name}");
+
+        await Sql.RunAsync($"""
+            CREATE STREAM {Name} INTO TABLE {table}_sums KEY (token, priority) AS
+            SELECT token, priority, count(*) AS n {from} WHERE priority <> 'medium' AND (doc->>'k') = '1' GROUP BY ALL
+            """);
+        await Sql.BecomesAsync($"SELECT typeof(token), priority, n FROM {table}_sums", "UUID,low,1");
+    }
+
+    [LongFact]
+    public async Task GeneratedColumn_IsRefusedWithTheCause()
+    {
+        await ExecuteAsync("""
+            CREATE TABLE lines (id int PRIMARY KEY, total int GENERATED ALWAYS AS (2 * id) STORED); INSERT INTO lines VALUES (1)
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'lines')");
+        await Sql.BecomesAsync("FROM lines", "1");
+        await using var endpoint = new ClusterEndpoint(Sql);
+        foreach (var database in (string[])["postgresql", "cluster"])
+        {
+            var (copy, notices) = (await endpoint.ConnectAsync(database), new List<string>());
+            copy.Notice += (_, notice) => notices.Add(notice.Notice.MessageText);
+
+            // Without the refusal, the name would mean the outer query's column.
+            var failure = await Assert.ThrowsAsync<PostgresException>(() =>
+                ExecuteAsync(copy, "SELECT (SELECT count(*) FROM lines WHERE total = 2) FROM (SELECT 5 AS total) s"));
+            Assert.Contains("total is generated", failure.MessageText, StringComparison.Ordinal);
+            Assert.Equal("1", await ClusterEndpoint.ReadAsync(copy, "SELECT * FROM lines"));
+            Assert.Contains(notices, notice => notice.Contains("total is generated", StringComparison.Ordinal));
+        }
+    }
+
+    [LongFact]
+    public async Task Copy_WithKeysOfSuchTypes_FollowsChanges()
+    {
+        await ExecuteAsync($"""
+            CREATE TABLE spans (took interval, token uuid, starts time, note text, PRIMARY KEY (took, token, starts));
+            ALTER TABLE spans ALTER note SET STORAGE EXTERNAL;
+            CREATE TABLE heaps (doc jsonb, token uuid); ALTER TABLE heaps REPLICA IDENTITY FULL;
+            INSERT INTO spans SELECT i * interval '1 day', '{Key}', '9:00:00.5', repeat('x', 9000) FROM generate_series(1, 3) i;
+            INSERT INTO heaps VALUES ('1', '{Key}'), ('1', '{Key}'), ('2', NULL)
+            """);
+        await MirrorAsync("spans", "heaps");
+
+        await ExecuteAsync("""
+            UPDATE spans SET starts = '10:00' WHERE took = '2 days'; DELETE FROM spans WHERE took = '1 day';
+            DELETE FROM heaps WHERE ctid = '(0,1)'; UPDATE heaps SET doc = '3' WHERE token IS NULL
+            """);
+
+        await FollowsAsync("spans");
+        await FollowsAsync("heaps");
+    }
+
+    [LongFact]
+    public async Task Copy_OfAnEarlierRelease_GetsItsTypes_AndKeepsItsFiles()
+    {
+        const string Types = "SELECT typeof(token), count(*) FROM untyped GROUP BY 1";
+        await ExecuteAsync("CREATE TABLE untyped (token uuid PRIMARY KEY, took interval)");
+        await using var connection = await OpenAsync();
+        var table = await ReplicatedTable.FindAsync(connection, "untyped", null, RowIdentity.Key, Token);
+        var shape = SourceShape.Of(table, null, null);
+        var plan = new MirrorPlan(new StreamPlan(Name, "", null), new("shop", [new("untyped", [], null)]), new(["untyped"]), false);
+        var (services, events) = (Silos.Silos[0].Services, new MirrorEvents(plan, new LogPosition()));
+        await using var sink = ActivatorUtilities.CreateInstance<MirrorSink>(services, plan.Output, new StreamOutput(Name, 0));
+
+        // Types 0.5.0 stored neither the source's types in its position, nor any in the table.
+        events.Add(new("untyped", ["untyped"], CopyPhase.Following)
+        {
+            Id = table.Relations[0].Id,
+            Shape = shape with { Columns = Array.ConvertAll(shape.Columns, column => column with { SourceType = null }) },
+        });
+        events.Clear(0, events.Tables[0]);
+        events.AddRow(0, null, new TextRows(shape.Columns.Select(column => column.NewConversion())).TryEncode([Key, "1 day"], out _));
+        await sink.PublishAsync(1, events.TakeBatch(null).Changes, Token);
+        await services.GetRequiredService<KeyedTables>().PublishAsync("untyped", new("earlier", 1), RemoveTypesAsync, Token);
+        Assert.Equal("VARCHAR,1", await Sql.TextAsync(Types));
+        var files = await FilesAsync();
+
+        await new MirrorCatalog(events, TimeProvider.System).RefreshAsync(connection, Token);
+        await sink.PublishAsync(2, events.TakeBatch(null).Changes, Token);
+
+        Assert.Equal("UUID,1", await Sql.TextAsync(Types));
+        await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync("SELECT max(took) FROM untyped"));
+        Assert.Equal(files, await FilesAsync());
+
+        static Task RemoveTypesAsync(Silo.Sql.Statements.ChangeRun run)
+        {
+            run.Edit.Redefine(CopyHeading.WithTypes(run.Target.Table.Schema, []));
+            return Task.CompletedTask;
+        }
+
+        async Task<string> FilesAsync() =>
+            Assert.Single((await services.GetRequiredService<Silo.Tables.TableCatalog>().ReadAsync("untyped", null, Token)).Files).Path;
+    }
+
+    private Task<SqlTable> AskAsync(string query) => Sql.QueryAsync(SqlQuery.FromText(query), Token);
+
+    private async Task<string> CreateTicketsAsync()
+    {
+        var table = $"t{Name}";
+        await ExecuteAsync($$"""
+            CREATE EXTENSION IF NOT EXISTS citext; CREATE TYPE {{table}}_prio AS ENUM ('low', 'medium', 'high');
+            CREATE TABLE {{table}} (
+                id int PRIMARY KEY, priority {{table}}_prio, took interval, email citext, price money, body bytea, doc jsonb, tags text[],
+                token uuid, starts time);
+            INSERT INTO {{table}} VALUES
+                (1, 'low', '2 days', 'Info@example.org', 9.5, 'abc', '{"k":1}', '{a,b}', '{{Key}}', '9:00'),
+                (2, 'high', '09:00', 'info@example.org', 1200, 'abcd', '{"k":2}', '{b}', NULL, '10:00'),
+                (3, 'medium', '10 days', 'sales@example.org', 80, '', '{"k":1.0}', '{}', NULL, NULL)
+            """);
+        return table;
+    }
+}
