@@ -39,7 +39,8 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<MirrorPreparation>();
         builder.Services.AddSingleton<MirrorStatements>();
         builder.Services.AddSingleton<CopyWarnings>();
-        builder.Services.AddSingleton<Tables.ITableOwners, CopyOwners>();
+        builder.Services.AddSingleton<CopyOwners>();
+        builder.Services.AddSingleton<Tables.ITableOwners>(provider => provider.GetRequiredService<CopyOwners>());
         builder.Services.AddSingleton<SourceColumns>();
         builder.Services.AddSingleton<SinkCheck>();
         builder.Services.AddSingleton<StreamCatalog>();

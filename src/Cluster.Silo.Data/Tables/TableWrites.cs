@@ -89,7 +89,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             return
             [
                 LogAction.Describing("SET TBLPROPERTIES", 0, isBlindAppend: false, time.GetUtcNow()),
-                new() { Protocol = TableSubset.WithFeature(table.State.Protocol, TableSubset.Vectors) },
+                new() { Protocol = TableSubset.WithVectors(table.State.Protocol) },
                 new() { MetaData = metadata with { Configuration = settings } },
             ];
         },

@@ -70,6 +70,30 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
         Assert.Equal(expected.Values, others.Deserialize<string[]>());
     }
 
+    [LongTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Deltalake_CannotVacuumCompactOrDelete_ButStillReads(bool isOfEarlierRelease)
+    {
+        await Python.SkipWithoutAsync("deltalake");
+        await CreateAsync(rows: 300);
+        if (isOfEarlierRelease)
+        {
+            await silos.Get<TableWrites>().EnableDeletionVectorsAsync(await Keyed.FindAsync(Name, Token), Token);
+            LogAction[] unguarded = [new() { Protocol = TableSubset.WithFeature(null, TableSubset.Vectors) }];
+            await silos.Get<DeltaTables>().CommitAsync((await silos.ReadAsync(Name)).Log, _ => unguarded, Token);
+        }
+
+        await ChangeAsync(9);
+        var version = (await silos.ReadAsync(Name)).Version;
+
+        var errors = (await DeltaLakeTests.RunRefereeAsync(silos, Name, "refusals")).Deserialize<string[]>()!;
+
+        Assert.Equal([true, true, true], errors.Select(error => error.Contains(TableSubset.VectorGuard, StringComparison.Ordinal)));
+        Assert.Equal(Expected, await SummaryAsync());
+        Assert.Equal([Expected], (await DeltaLakeTests.RunRefereeAsync(silos, Name, "sums", new[] { version })).Deserialize<string[]>()!);
+    }
+
     [LongFact]
     public async Task Merge_WhileRowsAreMarked_MarksThemInTheNewFile()
     {

@@ -10,6 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 from deltalake import DeltaTable, QueryBuilder, write_deltalake
+from deltalake.exceptions import DeltaError
 
 URL = sys.argv[2]
 STORE = {key.split(":")[-1]: value for key, value in json.loads(sys.argv[3]).items()}
@@ -81,6 +82,23 @@ def sums(versions):
         query = QueryBuilder().register("t", table(int(version))).execute('SELECT count(*), sum("Id"), sum("Id" * "N") FROM t')
         assert ",".join(map(str, pa.table(query.read_all()).to_pylist()[0].values())) == expected, f"deltalake, version {version}"
     return found
+
+
+def refusals(_):
+    """Returns the errors of the writes with which deltalake 1.5 would damage a table with deletion vectors."""
+    writes = [
+        lambda: table().vacuum(retention_hours=0, enforce_retention_duration=False, dry_run=False, full=True),
+        lambda: table().optimize.compact(),
+        lambda: table().delete('"Id" = 5'),
+    ]
+    errors = []
+    for write in writes:
+        try:
+            write()
+            errors.append("")
+        except DeltaError as error:
+            errors.append(str(error))
+    return errors
 
 
 def append(numbers):

@@ -52,7 +52,6 @@ internal sealed class QueryBinder
     private readonly INamedTables? _streams;
     private readonly StoreListing _listing;
     private readonly TableInputs _tables;
-    private readonly TableChecks _checks;
     private IReadOnlyList<CatalogEntry>? _entries;
     private SqlMoment? _moment;
     private string? _opaque;
@@ -61,8 +60,7 @@ internal sealed class QueryBinder
     public QueryBinder(QueryWorkers workers, FileStores stores, TableCatalog catalog, DeltaTables logs, INamedTables? streams = null)
     {
         (_workers, _catalog, _streams) = (workers, catalog, streams);
-        (_listing, _tables) = (new StoreListing(stores, _inputs), new TableInputs(logs));
-        _checks = new TableChecks(logs, streams);
+        (_listing, _tables) = (new StoreListing(stores, _inputs), new TableInputs(logs, streams));
     }
 
     /// <summary>Evaluates an expression for a point in time.</summary>
@@ -105,7 +103,7 @@ internal sealed class QueryBinder
             [.. _streamViews.Values.OfType<NamedTable>()],
             notes)
         {
-            TableWarnings = [.. _checks.Warnings],
+            TableWarnings = [.. _tables.Warnings],
         };
     }
 
@@ -140,7 +138,6 @@ internal sealed class QueryBinder
                 // Under its own name, a table in a view could be hidden by a WITH of the query around the view.
                 var renames = name.At is not null || name.IsQualified || scope.Views.Length > 0
                     || !SqlText.IsSameName(name.Table, entry.Name);
-                await _checks.RunAsync(entry, name, _tables, cancellationToken).ConfigureAwait(false);
                 var table = await _tables.AddAsync(entry, name, renames, cancellationToken).ConfigureAwait(false);
                 Replace(edits, name, renames ? $"\"{table}\"" : null, name.Table);
             }

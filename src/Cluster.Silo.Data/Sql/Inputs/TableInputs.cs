@@ -7,17 +7,16 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Inputs;
 
 /// <summary>The catalog tables of one query. Each is read at one version, however often the query and its views name it.</summary>
-internal sealed class TableInputs(DeltaTables logs)
+internal sealed class TableInputs(DeltaTables logs, INamedTables? streams)
 {
     private readonly Dictionary<(string Name, long? Version), TableSnapshot> _snapshots = [];
     private readonly List<(string Name, TableSnapshot Table, QueryName Use)> _uses = [];
+    private readonly HashSet<(string Name, bool AllowsStale)> _checked = [];
 
     public bool IsEmpty => _uses.Count == 0;
 
-    /// <summary>The tables whose rows are read, in any version, except the one that a statement changes.</summary>
-    public IEnumerable<(string Name, TableSnapshot Table)> Current => _uses
-        .Where(use => !use.Use.IsDescribed && use.Table != Target?.Table).OrderBy(use => use.Use.At is not null)
-        .Select(use => (Name: use.Name.Split('@')[0], use.Table)).DistinctBy(use => use.Name);
+    /// <summary>Why tables that streams keep up to date may be out of date.</summary>
+    public HashSet<string> Warnings { get; } = [];
 
     public ChangeTarget? Target { get; set; }
 
@@ -49,12 +48,21 @@ internal sealed class TableInputs(DeltaTables logs)
                 : throw new TableException($"The table {entry.Name} was created during this block. Run it again.");
         }
 
-        if (!_snapshots.TryGetValue(key, out var table))
-            table = _snapshots[key] = await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
+        var allowsStale = use.AllowsStale || use.At is not null;
+        var needsCheck = !use.IsDescribed && entry.Location != Target?.Table.Location && _checked.Add((entry.Name, allowsStale));
+        var (table, warning) = needsCheck && streams is not null
+            ? await streams.ReadTableAsync(entry.Name, allowsStale, ReadAsync, cancellationToken).ConfigureAwait(false)
+            : (await ReadAsync().ConfigureAwait(false), null);
+        if (warning is not null)
+            Warnings.Add(warning);
 
+        _snapshots[key] = table;
         var name = renames ? string.Create(CultureInfo.InvariantCulture, $"{entry.Name}@{table.Version}") : entry.Name;
         _uses.Add((name, table.ThrowIfErased(), use));
         return name;
+
+        async Task<TableSnapshot> ReadAsync() => _snapshots.GetValueOrDefault(key)
+            ?? await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Adds the files that the uses need to the inputs. Returns a sentence about each table for the plan.</summary>

@@ -90,7 +90,7 @@ internal sealed class StreamGrain(
                 record.Rewound ?? record.Watermarks)
             {
                 IsFilling = record.IsFilling,
-                HasFault = record.Phase == StreamPhase.Failed || (IsRunning && IsBlocked(_cluster)),
+                HasFault = record.Phase == StreamPhase.Failed || (IsRunning && _cluster is { HasFault: true }),
             }
             : null);
 
@@ -204,8 +204,8 @@ internal sealed class StreamGrain(
         // The stored keys and results were computed under the first culture, so an upgrade keeps it.
         plan = plan with { Culture = (_stream?.Plan ?? plan).Culture };
         await builds.UseAsync(plan.Assembly);
-        await CheckAsync(plan);
         plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 2 };
+        await CheckAsync(plan);
         var stream = Current ?? NewStream(plan);
         var before = stream.Plan;
         stream = stream.Plan.IsSameBuild(plan)
@@ -214,9 +214,6 @@ internal sealed class StreamGrain(
         await RunAsync(stream);
         await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
     }
-
-    private static bool IsBlocked(StreamSilos? driver) =>
-        driver is { Held: not null } or { Record.Held: not null } or { IsStuck: true } || driver?.Reports.Any(one => one.HasFault) == true;
 
     private StoredStream NewStream(StreamPlan plan) => new(plan, services.Time.GetUtcNow(), new StreamRecord { IsFilling = true });
 
@@ -387,8 +384,7 @@ internal sealed class StreamGrain(
             foreach (var (number, output) in code.Outputs.Index())
                 await output.Open(connections, number).DisposeAsync();
 
-            await tables.RunAsync(
-                code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
+            await tables.RunAsync(code, connections, plan, _stream?.Plan, _stopping.Token);
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {

@@ -45,6 +45,7 @@ internal sealed class StreamSilos(
     private bool _marksRows;
     private long _runBegan;
     private long _ending;
+    private long _lastProgress = services.Time.GetTimestamp();
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
@@ -58,6 +59,10 @@ internal sealed class StreamSilos(
 
     /// <summary>Whether the driver waits for its assembly, a source, a sink or an operator, and ends no epoch meanwhile.</summary>
     public bool IsStuck => _problem is not null || Trouble is not null;
+
+    /// <inheritdoc cref="StreamLocation.HasFault"/>
+    public bool HasFault => (Held ?? Record.Held) is not null || Reports.Any(report => report.HasFault)
+        || (IsStuck && services.Time.GetElapsedTime(_lastProgress).Ticks > PartInput.FaultAfter);
 
     /// <summary>The progress of the last epoch that the sinks have. A record is stored before its results are published.</summary>
     public string? PublishedProgress { get; private set; }
@@ -92,7 +97,7 @@ internal sealed class StreamSilos(
 
     /// <summary>Whether the stream has neither a snapshot, a backlog nor a failure to work off.</summary>
     private bool IsSteady => Record.Failures == 0 && ProgressOf(Record) is null && !IsStarting
-        && Reports.All(report => report is not { Events: > BacklogEvents, Reading.Lag: > 0 });
+        && Reports.All(report => !report.HasFault && report is not { Events: > BacklogEvents, Reading.Lag: > 0 });
 
     /// <summary>Whether copies work off a backlog with deletion vectors. Long epochs would only delay its end.</summary>
     private bool CatchesUpCheaply => _marksRows && Record.Failures == 0 && ProgressOf(Record) is null
@@ -227,7 +232,7 @@ internal sealed class StreamSilos(
         // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
-        (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
+        (_isNewRun, _ending) = (false, _lastProgress = services.Time.GetTimestamp());
     }
 
     private TimeSpan ChooseInterval()

@@ -23,7 +23,7 @@ internal sealed class CopyWarnings(StreamFinder finder, TimeProvider time)
             name, allowsStale, async () => await FindAsync(name, table = await read(), cancellationToken), time, cancellationToken);
 
         // Only its stream knows whether a keyed table is complete, and it may have become so after that version.
-        var mayBeKeyed = !CopyOwners.IsCopy(table) && table.State.Setting(CopyHeading.WarningSetting) is not null;
+        var mayBeKeyed = CopyOwners.HadOwner(table) && !CopyOwners.IsCopy(table);
         return (mayBeKeyed ? await read() : table, warning);
     }
 
@@ -34,9 +34,6 @@ internal sealed class CopyWarnings(StreamFinder finder, TimeProvider time)
     private async Task<Staleness?> FindAsync(string name, TableSnapshot table, CancellationToken cancellationToken)
     {
         var own = table.State.Setting(CopyHeading.WarningSetting) is { Length: > 0 } text ? text : null;
-        if (own is null && table.State.Setting(CopyHeading.Setting) is "")
-            return null;
-
         foreach (var stream in CopyOwners.StreamsOf(table))
         {
             try
@@ -61,8 +58,10 @@ internal sealed class CopyWarnings(StreamFinder finder, TimeProvider time)
         if (await finder.LocateAsync(lives.Key, cancellationToken) is not { Plan: var plan } stream || !lives.Contains(plan.Life))
             return null;
 
-        var (isKeyed, followsDatabase) = (CopyOwners.IsKeyed(name, table, plan), plan.Of(PieceKind.Source).Any(MirrorStatus.IsDatabase));
-        if (!(isKeyed || followsDatabase) || await finder.StatusAsync(plan.Name, cancellationToken) is not { } status)
+        var (isKeyed, followsDatabase) = (CopyOwners.HasKeyedTable(plan, name), plan.Of(PieceKind.Source).Any(MirrorStatus.IsDatabase));
+        var isRemoved = own is null && table.State.Setting(CopyHeading.Setting) is "";
+        var isWatched = isKeyed || (followsDatabase && !isRemoved);
+        if (!isWatched || await finder.StatusAsync(plan.Name, cancellationToken) is not { } status)
             return null;
 
         // The status lists a copy that was just added only after the next epoch. Such a copy has no layout yet.

@@ -12,8 +12,8 @@ namespace Cluster.Silo.Streams.Mirrors;
 
 /// <summary>Commits the epochs of one copy. If the table cannot take them, only this copy stops, until its next snapshot.</summary>
 internal sealed class CopyWriter(
-    string name, MirrorOutput sink, StreamOutput output, KeyedTables keyed, TableCatalog catalog, DeltaTables tables, QueryRunner queries)
-    : IAsyncDisposable
+    string name, MirrorOutput sink, StreamOutput output, KeyedTables keyed, TableCatalog catalog, DeltaTables tables, QueryRunner queries,
+    CopyOwners owners) : IAsyncDisposable
 {
     /// <summary>Each commit of an epoch before its last has its own version, so that a repeated epoch skips it.</summary>
     private const long StepsPerEpoch = 1 << 20;
@@ -50,7 +50,7 @@ internal sealed class CopyWriter(
         }
 
         var table = await ReadAsync(stop);
-        if (table?.ProgressOf(_application) >= epoch || !CanTake(table, steps))
+        if (table?.ProgressOf(_application) >= epoch || await HasRivalAsync(table, stop) || !CanTake(table, steps))
             return;
 
         if (steps is [{ Clears: true }, ..] && sink.DeletionVectors)
@@ -74,12 +74,20 @@ internal sealed class CopyWriter(
     private bool IsClaimed([NotNullWhen(true)] TableSnapshot? table) =>
         table is not null && CopyOwners.StreamsOf(table).Any(lives => lives.Contains(output.Life));
 
+    private async Task<bool> HasRivalAsync(TableSnapshot? table, CancellationToken stop)
+    {
+        var refusal = table is null ? null : await owners.FindRivalAsync(name, table, output.Life, stop);
+        Problem = refusal is null ? Problem : $"{refusal} {Remedy}";
+        return refusal is not null;
+    }
+
     /// <summary>Drops the table only if it is this stream's copy. Without a table, a repeated epoch finishes deleting the files.</summary>
     private async Task DropAsync(long epoch, CancellationToken stop)
     {
         var entry = await catalog.FindAsync(name, stop);
         var table = entry?.Location is { } location ? await tables.ReadAsync(location, null, stop) : null;
         var isCopy = IsClaimed(table) && table.State.Setting(CopyHeading.Setting) is not "" && CopyOrigin.Fits(table, sink, name);
+        isCopy = isCopy && !await HasRivalAsync(table, stop);
         Problem = null;
         if (entry is not null && (!isCopy || table!.ProgressOf(_application) >= epoch))
             return;

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Appends each epoch's items to a file exactly once.</summary>
 internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createFormat, StreamOutput output, FileGuard? guard, ILogger? logger)
-    : IStreamSink<T>
+    : IStreamSink<T>, IRemembersResults
 {
     private static readonly JsonSerializerOptions StrictJson = new()
     {
@@ -30,6 +30,9 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
     public bool Appends => true;
 
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_file.Open());
+
+    public Task<string?> FindEarlierResultsAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(_file.HasResults() ? $"The file {path}" : null);
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {

@@ -17,7 +17,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// </summary>
 internal sealed class KeyedTables(
     ChangeStatements changes, TableStatements statements, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
-    ILogger<TableUpkeep> logger, RowMarker marker, DeletionCosts costs)
+    ILogger<TableUpkeep> logger, RowMarker marker, DeletionCosts costs, CopyOwners owners)
 {
     /// <summary>Each epoch may rewrite files, so a week of them would fill any store.</summary>
     private const string FileRetention = "interval 10 minutes";
@@ -26,6 +26,9 @@ internal sealed class KeyedTables(
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _turns = new(StringComparer.OrdinalIgnoreCase);
 
     public static string ApplicationOf(StreamOutput output) => $"cluster-stream-{output}-{output.Life:N}";
+
+    public static TableException Gone(string name) =>
+        new($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
 
     /// <summary>The condition that the row <c>t</c> has the key that the row <c>s</c> has as text, from some column on.</summary>
     public static string Match(IEnumerable<TableColumn> keys, int first = 0) => string.Join(" AND ", keys.Select(
@@ -45,26 +48,49 @@ internal sealed class KeyedTables(
 
     /// <summary>Names a stream in a table's log before its first epoch, so that queries get its warnings. One ID has one effect.</summary>
     public Task ClaimAsync(string name, StreamOutput output, string id, string warning, CancellationToken cancellationToken) =>
-        PublishAsync(
+        CommitAsync(
             name, new($"{ApplicationOf(output)}-claim-{id}", 0),
-            run =>
+            async run =>
             {
+                await owners.ThrowIfOwnedAsync(name, run.Target.Table, output.Life, cancellationToken);
                 run.Edit.Configure(CopyHeading.WarningSetting, warning);
-                return Task.CompletedTask;
             },
             cancellationToken);
+
+    /// <summary>Makes a stream that is now stored the owner of a table that it has claimed.</summary>
+    /// <exception cref="TableException">Another stream was first.</exception>
+    public Task OwnAsync(string name, StreamOutput output, CancellationToken cancellationToken) =>
+        PublishAsync(name, new($"{ApplicationOf(output)}-owner", 0), _ => Task.CompletedTask, cancellationToken);
 
     /// <exception cref="TableException">The table is missing.</exception>
     public async Task<TableWrite> FindAsync(string name, CancellationToken cancellationToken) =>
         await writes.BeginAsOwnerAsync(name, cancellationToken) is { Schema: not null } write
             ? write
-            : throw new TableException($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
+            : throw Gone(name);
 
     /// <inheritdoc cref="ChangeStatements.PublishAsync"/>
-    public async Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken)
+    /// <exception cref="TableException">Another stream owns the table.</exception>
+    public Task PublishAsync(string name, TransactionAction epoch, Func<ChangeRun, Task> prepare, CancellationToken cancellationToken)
     {
-        using var turn = await SemaphoreTurn.TakeAsync(TurnOf(name), cancellationToken);
-        await Task.Run(() => changes.PublishAsync(name, epoch, prepare, cancellationToken), cancellationToken);
+        return CommitAsync(name, epoch, PrepareAsync, cancellationToken);
+
+        async Task PrepareAsync(ChangeRun run)
+        {
+            var table = run.Target.Table;
+            var life = CopyOwners.LifeOf(epoch.AppId);
+            var takesTable = life is not null && life != CopyOwners.LifeOf(table.State.Setting(CopyOwners.Setting));
+            if (takesTable && await owners.FindRivalAsync(name, table, life!.Value, cancellationToken) is { } refusal)
+                throw new TableException(refusal);
+
+            await prepare(run);
+            if (!takesTable)
+                return;
+
+            // A change of the settings conflicts with any other, so only one of two such commits succeeds.
+            run.Edit.Configure(CopyOwners.Setting, epoch.AppId);
+            if (table.State.WritesVectors)
+                run.Edit.GuardVectors();
+        }
     }
 
     /// <summary>Deletes the rows with some keys, which are <see cref="TextValues"/>. Call it at most once in a run.</summary>
@@ -97,6 +123,12 @@ internal sealed class KeyedTables(
     public Task RunAsync(ChangeRun run, string statement, CancellationToken cancellationToken) =>
         changes.PrepareAsync(
             (RowChange)StatementParser.Parse(run.Attempt.Order.Question with { Text = statement }), run, cancellationToken);
+
+    private async Task CommitAsync(string name, TransactionAction version, Func<ChangeRun, Task> prepare, CancellationToken stop)
+    {
+        using var turn = await SemaphoreTurn.TakeAsync(TurnOf(name), stop);
+        await Task.Run(() => changes.PublishAsync(name, version, prepare, stop), stop);
+    }
 
     private SemaphoreSlim TurnOf(string name) => _turns.GetOrAdd(name, _ => new(1));
 

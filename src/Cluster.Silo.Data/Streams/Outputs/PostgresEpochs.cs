@@ -61,6 +61,14 @@ internal sealed class PostgresEpochs(StreamOutput output)
         return epochs.TryGetValue(row, out var last) ? last : _floor ??= epochs.GetValueOrDefault(_shared);
     }
 
+    /// <summary>Whether an output of this name has recorded an epoch. It does not change the database.</summary>
+    public async Task<bool> HasAnyAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        const string Find = $"SELECT true FROM {Table} WHERE split_part(output, '/', 1) = $1 AND output <> $2 LIMIT 1";
+        return await connection.FindAsync(Check, [], cancellationToken) is true
+            && await connection.FindAsync(Find, [_shared, _owner], cancellationToken) is true;
+    }
+
     /// <summary>Records an epoch in the connection's transaction. Returns false if it was already published.</summary>
     public async Task<bool> TryAdvanceAsync(NpgsqlConnection connection, long epoch, CancellationToken cancellationToken)
     {

@@ -13,7 +13,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>Writes an epoch's items and its number in one transaction. The number detects a republished epoch.</summary>
 /// <remarks>With <c>fields</c>, each item is an array with the text of those columns.</remarks>
 internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration, SqlField[]? fields = null)
-    : IKeyedSink<T>
+    : IKeyedSink<T>, IRemembersResults
 {
     private const int RowsPerStatement = 10_000;
 
@@ -54,6 +54,26 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         await using var connection = await ConnectAsync(cancellationToken);
         await PlanAsync(connection, cancellationToken);
         return await _epochs.LastAsync(connection, cancellationToken);
+    }
+
+    public async Task<string?> FindEarlierResultsAsync(CancellationToken cancellationToken)
+    {
+        if (!Appends)
+            return null;
+
+        try
+        {
+            await using var connection = await ConnectAsync(cancellationToken);
+            var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken);
+            var hasRows = found is not null && await _epochs.HasAnyAsync(connection, cancellationToken)
+                && await connection.FindAsync($"SELECT true FROM {found.Quoted} LIMIT 1", [], cancellationToken) is true;
+            return hasRows ? $"The table {table.Table} in PostgreSQL" : null;
+        }
+        catch (NpgsqlException)
+        {
+            // A stream may start before its database does, and needs no right to read its table.
+            return null;
+        }
     }
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken) =>

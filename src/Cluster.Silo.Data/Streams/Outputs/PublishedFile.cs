@@ -79,6 +79,9 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         return _mark.Epoch;
     }
 
+    /// <summary>Whether the file has lines, and belongs to an output of this name.</summary>
+    public bool HasResults() => new FileInfo(path) is { Exists: true, Length: > 0 } && !Marks().TrueForAll(IsOthers);
+
     /// <summary>Appends an epoch's items and makes them durable.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <param name="text">The header that a new file gets, and the items.</param>

@@ -1,6 +1,7 @@
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -12,7 +13,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>Commits the items of an epoch together with its number. A driver that publishes the epoch again finds the number.</summary>
 internal sealed class TableSink<T>(
     ITableOutput sink, StreamOutput output, DeltaTables tables, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
-    ILogger<TableUpkeep> logger, KeyedTables keyed, RowField[]? fields = null) : IKeyedSink<T>
+    ILogger<TableUpkeep> logger, KeyedTables keyed, RowField[]? fields = null) : IKeyedSink<T>, IRemembersResults
 {
     private readonly string _application = KeyedTables.ApplicationOf(output);
     private readonly TableUpkeep _upkeep = sink.Keys is null ? new(maintenance, time, logger) : keyed.NewUpkeep();
@@ -22,16 +23,18 @@ internal sealed class TableSink<T>(
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
-        // CREATE STREAM creates its keyed table itself.
-        if (sink.Keys is not null && fields is null)
-        {
-            var existing = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
-            var schema = existing.Schema ?? TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null);
-            await keyed.CreateAsync(sink.Table, schema, sink.DeletionVectors, cancellationToken);
-        }
-
         var (write, _) = await BeginAsync(cancellationToken);
-        return (await tables.ReadAsync(write.Location, null, cancellationToken)).ProgressOf(_application) ?? 0;
+        if (sink.DeletionVectors)
+            await writes.EnableDeletionVectorsAsync(write, cancellationToken);
+
+        return (await ReadAsync(write, cancellationToken)).ProgressOf(_application) ?? 0;
+    }
+
+    public async Task<string?> FindEarlierResultsAsync(CancellationToken cancellationToken)
+    {
+        var write = await writes.BeginAsOwnerAsync(sink.Table, cancellationToken);
+        var table = write.Schema is null ? null : await tables.ReadAsync(write.Location, null, cancellationToken);
+        return table is { Files.Count: > 0 } && CopyOwners.HasEpochOf(table, output.Stream) ? $"The table {sink.Table}" : null;
     }
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken) =>
@@ -40,7 +43,7 @@ internal sealed class TableSink<T>(
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
     {
         var (write, columns) = await BeginAsync(cancellationToken);
-        var table = await tables.ReadAsync(write.Location, null, cancellationToken);
+        var table = await ReadAsync(write, cancellationToken);
         if (items.Count + removed.Count == 0 || table.ProgressOf(_application) >= epoch)
             return;
 
@@ -58,6 +61,14 @@ internal sealed class TableSink<T>(
     }
 
     public ValueTask DisposeAsync() => _upkeep.DisposeAsync();
+
+    /// <summary>A stream of format 2 has claimed its keyed table, and so recognizes another table of that name.</summary>
+    private async Task<TableSnapshot> ReadAsync(TableWrite write, CancellationToken cancellationToken)
+    {
+        var table = await tables.ReadAsync(write.Location, null, cancellationToken);
+        var hasClaimed = sink.Keys is not null && output.Format >= 2;
+        return hasClaimed && !CopyOwners.StreamsOf(table)[output.Stream].Contains(output.Life) ? throw KeyedTables.Gone(sink.Table) : table;
+    }
 
     private async Task ReplaceAsync(ChangeRun run, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
     {

@@ -63,6 +63,10 @@ internal sealed class TableEdit(string name, TableSnapshot read, string operatio
         _definition[^1] = new() { MetaData = _definition[^1].MetaData! with { Configuration = settings } };
     }
 
+    /// <summary>Adds <see cref="TableSubset.VectorGuard"/> to the protocol. Call it after <see cref="Configure"/>.</summary>
+    public void GuardVectors() =>
+        _definition = [new() { Protocol = TableSubset.WithVectors(_definition[0].Protocol ?? read.State.Protocol) }, _definition[^1]];
+
     /// <summary>Gives files new deletion vectors. A file without other rows leaves the table.</summary>
     public async Task MarkAsync(IReadOnlyList<(TableFile File, DeletedRows Rows)> deletions, CancellationToken cancellationToken)
     {

@@ -9,11 +9,17 @@ internal static partial class TableSubset
 {
     public const string Vectors = "deletionVectors";
 
+    /// <summary>
+    /// A feature that only writers must know, so that other engines can read the table but not change it. deltalake 1.5 claims to know
+    /// deletion vectors, but its vacuum deletes them, and its compaction brings marked rows back.
+    /// </summary>
+    public const string VectorGuard = "clusterDeletionVectors";
+
     private const string LocalTimes = "timestampNtz";
     private const int ReaderWithFeatures = 3;
     private const int WriterWithFeatures = 7;
     private static readonly string[] FeaturesOfWriter2 = ["appendOnly", "invariants"];
-    private static readonly string[] WriterFeatures = [LocalTimes, Vectors, "vacuumProtocolCheck", .. FeaturesOfWriter2];
+    private static readonly string[] WriterFeatures = [LocalTimes, Vectors, VectorGuard, "vacuumProtocolCheck", .. FeaturesOfWriter2];
 
     /// <summary>A table can allow variants without having one. The schema's check refuses the type.</summary>
     private static readonly string[] ReaderFeatures =
@@ -27,6 +33,12 @@ internal static partial class TableSubset
     {
         var hasLocalTimes = schema.Columns.Any(column => $"\"{column.Type}\"".Contains("\"timestamp_ntz\"", StringComparison.Ordinal));
         return hasLocalTimes ? WithFeature(earlier, LocalTimes) : earlier ?? new(1, 2);
+    }
+
+    public static ProtocolAction WithVectors(ProtocolAction? earlier)
+    {
+        var protocol = WithFeature(earlier, Vectors);
+        return protocol with { WriterFeatures = [.. protocol.WriterFeatures!.Union([VectorGuard])] };
     }
 
     /// <summary>Adds a feature that both readers and writers must know.</summary>

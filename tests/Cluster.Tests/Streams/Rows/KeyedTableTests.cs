@@ -1,4 +1,5 @@
 using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Tables;
 using Cluster.Streams;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.Configuration;
@@ -16,6 +17,8 @@ public sealed class KeyedTableTests(StreamSilos silos)
         var (services, token, sql) = (silos.Silos[0].Services, TestContext.Current.CancellationToken, silos.Client.Sql);
         var folder = Path.Combine(services.GetRequiredService<IConfiguration>()["Cluster:Stores:main:Url"]!, "tables", "upserted");
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        await services.GetRequiredService<KeyedTables>().CreateAsync(
+            "upserted", TableRecords.SchemaFor(typeof(Takings), [], null), deletionVectors: false, token);
         await using (var sink = Open())
         {
             Assert.Equal(0, await sink.LastPublishedAsync(token));

@@ -16,10 +16,12 @@ public sealed class StaleReadTests(StreamSilos silos, PostgresForStreams server)
         var log = folder.Write("a.log", string.Concat(Enumerable.Repeat("a\n", 400_000)));
         await Sql.RunAsync($"CREATE STREAM {Name} INTO TABLE t{Name} KEY (line) AS SELECT line, count(*) FROM follow('{log}') GROUP BY 1");
 
-        Assert.Equal("a,400000", await FirstAnswerAsync($"FROM {Name}"));
+        var answers = await Task.WhenAll(FirstAnswerAsync($"FROM {Name}"), FirstAnswerAsync($"FROM t{Name}"));
+
+        Assert.Equal(["a,400000", "a,400000"], answers);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task View_OfALogThatAlwaysEndsWithinALine_BecomesComplete()
     {
         using var folder = new TemporaryFolder();
@@ -44,7 +46,7 @@ public sealed class StaleReadTests(StreamSilos silos, PostgresForStreams server)
         await File.AppendAllTextAsync(file, "{\"id\":0.5}\n{\"id\":2}\n", Token);
         await StatusAsync(status => status.HeldAt is not null);
 
-        foreach (var name in (string[])[Name, $"v{Name}"])
+        foreach (var name in (string[])[Name, $"t{Name}", $"v{Name}"])
         {
             await FailsAsync(() => Sql.TextAsync($"FROM {name}"), "line 2");
             await FailsAsync(() => Sql.TextAsync($"FROM stale.{name} a, {name} b"), "line 2");

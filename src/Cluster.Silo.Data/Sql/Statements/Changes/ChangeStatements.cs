@@ -17,6 +17,7 @@ internal sealed class ChangeStatements(
     CatalogStatements names, FileStores stores, TimeProvider time, ITableOwners? owners = null)
 {
     private const int MaxRuns = 100;
+    private const string AddColumns = "ADD COLUMNS";
 
     public async Task<SqlStatementResult> ChangeAsync(RowChange change, StatementAttempt attempt, CancellationToken stop)
     {
@@ -56,7 +57,7 @@ internal sealed class ChangeStatements(
 
     public async Task<SqlStatementResult> AddColumnAsync(AddColumn add, StatementAttempt attempt, CancellationToken stop)
     {
-        var (name, version, _) = await CommitAsync(add.Name, "ADD COLUMNS", attempt, PrepareAsync, stop).ConfigureAwait(false);
+        var (name, version, _) = await CommitAsync(add.Name, AddColumns, attempt, PrepareAsync, stop).ConfigureAwait(false);
         return Result($"The table {name} has the column {add.Column}", version);
 
         async Task PrepareAsync(ChangeRun run)
@@ -133,7 +134,8 @@ internal sealed class ChangeStatements(
         {
             var table = await tables.ReadAsync(entry.Location!, null, stop).ConfigureAwait(false);
             var edit = new TableEdit(entry.Name, table, attempt.OperationId, tables, time) { Epoch = epoch };
-            if (epoch is null && owners is not null && edit.FindVersion(table) is null)
+            var isAllowed = epoch is not null || (operation == AddColumns && owners?.AllowsNewColumns(table) == true);
+            if (!isAllowed && owners is not null && edit.FindVersion(table) is null)
                 await owners.ThrowIfOwnedAsync(entry.Name, table, stop).ConfigureAwait(false);
 
             var run = new ChangeRun(attempt, new(entry.Name, table), edit, new(table.Location, table.Schema));

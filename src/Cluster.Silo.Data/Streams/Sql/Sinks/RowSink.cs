@@ -1,13 +1,17 @@
 using System.Text.Json;
 using Cluster.Silo.Files;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Sql.Sinks;
 
 /// <summary>Converts the JSON rows of a SQL stream for a sink. With a change column, removed rows are appended, too.</summary>
-internal sealed class RowSink<T>(IStreamSink<T> inner, SqlSink sink, Func<string, T> convert) : IKeyedSink<string>
+internal sealed class RowSink<T>(IStreamSink<T> inner, SqlSink sink, Func<string, T> convert) : IKeyedSink<string>, IRemembersResults
 {
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => inner.LastPublishedAsync(cancellationToken);
+
+    public Task<string?> FindEarlierResultsAsync(CancellationToken cancellationToken) =>
+        (inner as IRemembersResults)?.FindEarlierResultsAsync(cancellationToken) ?? Task.FromResult<string?>(null);
 
     public bool Appends => inner.Appends;
 

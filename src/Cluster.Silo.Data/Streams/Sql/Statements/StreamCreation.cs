@@ -3,8 +3,11 @@ using Cluster.Silo.Files;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Silo.Streams.Sql.Sources;
+using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
@@ -15,7 +18,8 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <summary>Runs CREATE STREAM. The stream's life is the statement's ID, by which a repeated attempt recognizes it.</summary>
 internal sealed class StreamCreation(
-    StreamCatalog catalog, StreamPreparation preparation, SqlPipelines pipelines, StreamFinder finder, IGrainFactory grains)
+    StreamCatalog catalog, StreamPreparation preparation, SqlPipelines pipelines, StreamFinder finder, IGrainFactory grains,
+    TableCatalog tables, DeltaTables logs, KeyedTables keyed)
 {
     public async Task<string> RunAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
     {
@@ -41,7 +45,11 @@ internal sealed class StreamCreation(
         var letters = create.DeadLetters is null ? null : SqlSinks.Typed<DeadLetter>(create.DeadLetters);
         var plan = await RefusingAsync(prepared.PlanAsync(letters)) with { Interval = create.Options.Interval };
         plan = plan with { Life = attempt.Order.Id, Revision = attempt.Id, Sql = attempt.Order.Question.Text, Warning = prepared.Warning };
-        return Outcome(await StoreAsync(plan, stop), prepared.Note);
+        plan = await StoreAsync(plan, stop);
+        if (plan.Life == attempt.Order.Id)
+            await OwnTablesAsync(plan, create.Sink, stop);
+
+        return Outcome(plan, prepared.Note);
 
         string Outcome(StreamPlan stored, string note)
         {
@@ -72,6 +80,33 @@ internal sealed class StreamCreation(
             or NpgsqlException or MissingConnectorException)
         {
             throw new SqlFailedException(e.Message);
+        }
+    }
+
+    /// <summary>Takes the tables that the stream has claimed. Drops the stream if one that was created meanwhile has taken any.</summary>
+    private async Task OwnTablesAsync(StreamPlan plan, SqlSink? sink, CancellationToken stop)
+    {
+        var mirror = MirrorPlan.Find(plan)?.Output;
+        string[] named = mirror?.Tables ?? (sink?.Kind == SqlSinkKind.KeyedTable ? [sink.Name] : []);
+        foreach (var entry in named is [] && mirror is null ? [] : await tables.ListAsync(stop))
+        {
+            var mayBeClaimed = Array.Exists(named, name => MirrorPlan.IsSame(name, entry.Name))
+                || (entry.IsManaged && mirror?.Schemas is [_, ..]);
+            var table = mayBeClaimed && entry.Location is not null ? await logs.FindAsync(logs.LogOf(entry.Location), stop) : null;
+            if (table is null || !CopyOwners.StreamsOf(table)[plan.Name].Contains(plan.Life))
+                continue;
+
+            try
+            {
+                await keyed.OwnAsync(entry.Name, new(plan.Name, 0, plan.Life), stop);
+            }
+            catch (TableException e)
+            {
+                while (!await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(plan.Name).DropAsync(plan.Life, stop), stop))
+                    stop.ThrowIfCancellationRequested();
+
+                throw new SqlFailedException(e.Message);
+            }
         }
     }
 

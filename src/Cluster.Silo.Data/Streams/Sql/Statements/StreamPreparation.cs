@@ -117,8 +117,6 @@ internal sealed class StreamPreparation(
                 var fields = TableFields.Of(sink.Columns, declares: true);
                 var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, null, fields);
                 await tables.CreateAsync(sink.Name, schema, create.Options.DeletionVectors, stop);
-                if (sources.Exists(source => source.Table is not null))
-                    await tables.ClaimAsync(sink.Name, new(create.Name, 0, attempt.Order.Id), attempt.OperationId, "", stop);
             }
 
             return keyed is null
