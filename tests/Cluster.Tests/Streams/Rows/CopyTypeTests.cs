@@ -3,7 +3,6 @@ using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Sql;
 using Cluster.Streams;
-using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Cluster.Tests.PgWire;
 using Cluster.Tests.Streams.Statements;
