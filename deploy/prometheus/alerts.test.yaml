@@ -122,3 +122,91 @@ tests:
             exp_annotations:
               summary: The automatic backup of j is overdue.
               description: The dashboard's overview and the log of the oldest silo give the reason.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_stream_state{state="blocked", stream="s", job="j", instance="a"}', values: 0 0 1 1 stale }
+      - { series: 'cluster_stream_state{state="blocked", stream="s", job="j", instance="b"}', values: 0 0 1x20 }
+      - { series: 'cluster_stream_state{state="stopped", stream="by-user", job="j", instance="b"}', values: 1x22 }
+    alert_rule_test:
+      - { alertname: ClusterStreamBlocked, eval_time: 6m }
+      - alertname: ClusterStreamBlocked
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, stream: s }
+            exp_annotations:
+              summary: The stream s is blocked, has failed or does not answer.
+              description: Run 'cluster status' for the reason.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_stream_lag_seconds{stream="s", job="j", instance="a"}', values: 0 300 301x20 }
+    alert_rule_test:
+      - { alertname: ClusterStreamLagging, eval_time: 11m }
+      - alertname: ClusterStreamLagging
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, stream: s }
+            exp_annotations:
+              summary: The stream s is over 5 minutes behind its input.
+              description: Its page in the dashboard shows which stage or sink is slow.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_stream_copies{state="stopped", stream="s", job="j", instance="a"}', values: 0 0 2x20 }
+    alert_rule_test:
+      - { alertname: ClusterCopyStopped, eval_time: 6m }
+      - alertname: ClusterCopyStopped
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, stream: s }
+            exp_annotations:
+              summary: A copy of the stream s does not follow PostgreSQL.
+              description: Run 'cluster status' for the copy and the remedy.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_stream_copies{state="filling", stream="s", job="j", instance="a"}', values: 0 0 1x27 0x2 1x40 }
+      - { series: 'cluster_stream_copies{state="stopped", stream="s", job="j", instance="a"}', values: 0x29 1x2 0x40 }
+      - { series: 'cluster_stream_copies{state="following", stream="well", job="j", instance="a"}', values: 3x70 }
+    alert_rule_test:
+      - { alertname: ClusterCopyIncomplete, eval_time: 61m }
+      - alertname: ClusterCopyIncomplete
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, stream: s }
+            exp_annotations:
+              summary: A copy of the stream s has no complete snapshot.
+              description: Run 'cluster status' for the copy. An open transaction in PostgreSQL delays a snapshot.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_stream_retained_log_bytes{stream="s", job="j", instance="a"}', values: 0+600000000x20 }
+    alert_rule_test:
+      - { alertname: ClusterSlotRetainsLog, eval_time: 6m }
+      - alertname: ClusterSlotRetainsLog
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: j, stream: s }
+            exp_annotations:
+              summary: PostgreSQL keeps over 1 GiB of log for the stream s.
+              description: Start, unblock or drop the stream before PostgreSQL's disk is full.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_schedule_failed{schedule="s", job="j", instance="a"}', values: 0 0 1x20 }
+    alert_rule_test:
+      - { alertname: ClusterScheduleFailed, eval_time: 6m }
+      - alertname: ClusterScheduleFailed
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, schedule: s }
+            exp_annotations:
+              summary: The last run of the schedule s has not succeeded.
+              description: Run 'cluster schedule list' with its name for the reason.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_schedule_overdue_seconds{schedule="s", job="j", instance="a"}', values: 3500+60x20 }
+    alert_rule_test:
+      - { alertname: ClusterScheduleOverdue, eval_time: 6m }
+      - alertname: ClusterScheduleOverdue
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j, schedule: s }
+            exp_annotations:
+              summary: The schedule s has had no success for over two ticks.
+              description: Run 'cluster schedule list' with its name. A run may be stuck.

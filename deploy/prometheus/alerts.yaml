@@ -71,3 +71,53 @@ groups:
         annotations:
           summary: "The last backup of {{ $labels.job }} found damaged tables."
           description: Run 'cluster backups check'.
+      # Every silo reports all streams and schedules, so these alerts outlast the loss of a silo.
+      - alert: ClusterStreamBlocked
+        expr: max by (job, stream) (cluster_stream_state{state=~"blocked|failed|unreachable"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The stream {{ $labels.stream }} is blocked, has failed or does not answer."
+          description: Run 'cluster status' for the reason.
+      - alert: ClusterStreamLagging
+        expr: max by (job, stream) (cluster_stream_lag_seconds) > 300
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The stream {{ $labels.stream }} is over 5 minutes behind its input."
+          description: Its page in the dashboard shows which stage or sink is slow.
+      - alert: ClusterCopyStopped
+        expr: max by (job, stream) (cluster_stream_copies{state="stopped"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A copy of the stream {{ $labels.stream }} does not follow PostgreSQL."
+          description: Run 'cluster status' for the copy and the remedy.
+      - alert: ClusterCopyIncomplete
+        expr: max by (job, stream) (cluster_stream_copies{state=~"filling|stopped|left_out"}) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A copy of the stream {{ $labels.stream }} has no complete snapshot."
+          description: Run 'cluster status' for the copy. An open transaction in PostgreSQL delays a snapshot.
+      - alert: ClusterSlotRetainsLog
+        expr: max by (job, stream) (cluster_stream_retained_log_bytes) > 2^30
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "PostgreSQL keeps over 1 GiB of log for the stream {{ $labels.stream }}."
+          description: Start, unblock or drop the stream before PostgreSQL's disk is full.
+      - alert: ClusterScheduleFailed
+        expr: max by (job, schedule) (cluster_schedule_failed) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The last run of the schedule {{ $labels.schedule }} has not succeeded."
+          description: Run 'cluster schedule list' with its name for the reason.
+      - alert: ClusterScheduleOverdue
+        expr: max by (job, schedule) (cluster_schedule_overdue_seconds) > 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The schedule {{ $labels.schedule }} has had no success for over two ticks."
+          description: Run 'cluster schedule list' with its name. A run may be stuck.

@@ -36,7 +36,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     }
 
     [LongFact]
-    public async Task Prometheus_WithOurSettings_HasDataForEveryAlertAndGrafanaPanel()
+    public async Task Prometheus_WithOurSettings_HasDataForEveryAlertAndPanel_AndFiresForACopyAndASchedule()
     {
         const string Token = "the-token-of-prometheus";
         await cluster.HealthyAsync();
@@ -51,16 +51,28 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
         Assert.Equal(targets.Length, Regex.Count(settings, "job_name"));
         Assert.DoesNotContain("10.0.0.", settings, StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(folder, "prometheus.yml"), settings, Cancel);
-        await File.WriteAllTextAsync(Path.Combine(folder, "alerts.yaml"), alerts, Cancel);
+        await File.WriteAllTextAsync(Path.Combine(folder, "alerts.yaml"), Delay().Replace(alerts, ""), Cancel);
         await File.WriteAllTextAsync(Path.Combine(folder, "dashboard-token"), Token, Cancel);
         var address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         await using var prometheus = ProgramRun.StartInstalled(
             "prometheus", folder, "--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address={address}");
 
-        var selectors = Selector().Matches(alerts).Select(found => found.Value).ToList();
-        Assert.True(selectors.Count >= Regex.Count(alerts, "- alert:"));
-        foreach (var query in (string[])["sum(up) == 4", "count(cluster_locks_held) == 3", .. selectors])
-            await FindAsync(query);
+        await using (var trouble = await TroubledWork.StartAsync(cluster))
+        {
+            var selectors = Selector().Matches(alerts).Select(found => found.Value).ToList();
+            Assert.True(selectors.Count >= Regex.Count(alerts, "- alert:"));
+            foreach (var query in (string[])["sum(up) == 4", "count(cluster_locks_held) == 3", .. selectors])
+                await FindAsync(query);
+
+            // Three silos report each subject, and one alert fires for it.
+            await trouble.BreakAsync();
+            await FindAsync("""count(cluster_stream_retained_log_bytes{stream="watched"} > 20e6) == 3""");
+            await FindAsync("""count(ALERTS{alertname="ClusterCopyStopped", alertstate="firing", stream="watched"}) == 1""");
+            await FindAsync("""count(ALERTS{alertname="ClusterScheduleFailed", alertstate="firing", schedule="watched"}) == 1""");
+        }
+
+        await FindAsync("""absent({stream="watched"})""");
+        await FindAsync("""absent({schedule="watched"})""");
 
         // A counter appears with its first measurement after a scrape.
         var text = Path.Combine(folder, "alerts.yaml");
@@ -88,6 +100,10 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
 
     [GeneratedRegex(@"targets: \[.*\]")]
     private static partial Regex Targets();
+
+    /// <summary>Matches how long a condition must last. The tests of promtool check these times.</summary>
+    [GeneratedRegex(@"(?m)^ +for: \w+")]
+    private static partial Regex Delay();
 
     /// <summary>Matches a metric and its labels in an expression: any name with an underscore, except function names.</summary>
     [GeneratedRegex(@"(?<=expr: .*)\b[a-z]+_\w+\b(?!\()(\{[^}]*\})?")]

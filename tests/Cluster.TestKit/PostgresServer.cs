@@ -34,14 +34,17 @@ internal sealed class PostgresServer : IAsyncDisposable
     public static Task<PostgresServer?> TryStartAsync(params string[] settings) => TryStartInAsync(null, "127.0.0.1", settings);
 
     /// <summary>Starts a server at an address in the test's network namespace, or returns null when PostgreSQL is not installed.</summary>
-    public static async Task<PostgresServer?> TryStartInAsync(string? networkNamespace, string address, params string[] settings)
+    public static Task<PostgresServer?> TryStartInAsync(string? networkNamespace, string address, params string[] settings) =>
+        TryStartAtAsync(networkNamespace, address, FreePorts.Take(1)[0], settings);
+
+    /// <summary>Starts a server on a port that the caller has reserved, or returns null when PostgreSQL is not installed.</summary>
+    public static async Task<PostgresServer?> TryStartAtAsync(string? networkNamespace, string address, int port, params string[] settings)
     {
         if (FindBinaries() is not { } binaries)
             return null;
 
         var folder = new TemporaryFolder();
         var data = folder.File("data");
-        var port = FreePorts.Take(1)[0];
         await RunAsync("cp", "-a", await Template.Value, data);
         if (networkNamespace is not null)
             await File.AppendAllTextAsync(Path.Combine(data, "pg_hba.conf"), "host all all samenet trust\n");

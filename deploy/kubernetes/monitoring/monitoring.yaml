@@ -110,6 +110,68 @@ spec:
         expr: max by (job) (cluster_backup_damaged_tables) > 0
         labels:
           severity: warning
+      - alert: ClusterStreamBlocked
+        annotations:
+          description: Run 'cluster status' for the reason.
+          summary: The stream {{ $labels.stream }} is blocked, has failed or does not
+            answer.
+        expr: max by (job, stream) (cluster_stream_state{state=~"blocked|failed|unreachable"})
+          == 1
+        for: 5m
+        labels:
+          severity: warning
+      - alert: ClusterStreamLagging
+        annotations:
+          description: Its page in the dashboard shows which stage or sink is slow.
+          summary: The stream {{ $labels.stream }} is over 5 minutes behind its input.
+        expr: max by (job, stream) (cluster_stream_lag_seconds) > 300
+        for: 10m
+        labels:
+          severity: warning
+      - alert: ClusterCopyStopped
+        annotations:
+          description: Run 'cluster status' for the copy and the remedy.
+          summary: A copy of the stream {{ $labels.stream }} does not follow PostgreSQL.
+        expr: max by (job, stream) (cluster_stream_copies{state="stopped"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+      - alert: ClusterCopyIncomplete
+        annotations:
+          description: Run 'cluster status' for the copy. An open transaction in PostgreSQL
+            delays a snapshot.
+          summary: A copy of the stream {{ $labels.stream }} has no complete snapshot.
+        expr: max by (job, stream) (cluster_stream_copies{state=~"filling|stopped|left_out"})
+          > 0
+        for: 1h
+        labels:
+          severity: warning
+      - alert: ClusterSlotRetainsLog
+        annotations:
+          description: Start, unblock or drop the stream before PostgreSQL's disk is full.
+          summary: PostgreSQL keeps over 1 GiB of log for the stream {{ $labels.stream
+            }}.
+        expr: max by (job, stream) (cluster_stream_retained_log_bytes) > 2^30
+        for: 5m
+        labels:
+          severity: critical
+      - alert: ClusterScheduleFailed
+        annotations:
+          description: Run 'cluster schedule list' with its name for the reason.
+          summary: The last run of the schedule {{ $labels.schedule }} has not succeeded.
+        expr: max by (job, schedule) (cluster_schedule_failed) == 1
+        for: 5m
+        labels:
+          severity: warning
+      - alert: ClusterScheduleOverdue
+        annotations:
+          description: Run 'cluster schedule list' with its name. A run may be stuck.
+          summary: The schedule {{ $labels.schedule }} has had no success for over two
+            ticks.
+        expr: max by (job, schedule) (cluster_schedule_overdue_seconds) > 3600
+        for: 5m
+        labels:
+          severity: warning
     - name: cluster-pods
       rules:
       - alert: ClusterSiloPodDown

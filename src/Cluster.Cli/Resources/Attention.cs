@@ -15,11 +15,9 @@ internal sealed record Attention(string Kind, string Name, string Problem)
     private static readonly TimeSpan MaxLag = TimeSpan.FromMinutes(5);
 
     /// <summary>Names only the first silo for each problem, because all silos report a lost database or quorum.</summary>
-    public static IEnumerable<Attention> Of(IEnumerable<SiloInfo> silos, DateTimeOffset now) => (
-        from silo in silos
-        let problem = silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now)
-        where problem is not null
-        select new Attention("silo", silo.Name, problem)).DistinctBy(one => one.Problem);
+    public static IEnumerable<Attention> Of(IEnumerable<SiloInfo> silos, DateTimeOffset now) => silos
+        .Select(silo => new Attention("silo", silo.Name, silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now) ?? ""))
+        .Where(one => one.Problem.Length > 0).DistinctBy(one => one.Problem);
 
     public static IEnumerable<Attention> Of(ScheduleStatus schedule) =>
         schedule.Problem is { } problem ? [new("schedule", schedule.Definition.Name, problem)] : [];

@@ -49,7 +49,7 @@ internal sealed class ScheduleListCommand : CliCommand
 
         context.Terminal.OutputConsole().Write(table);
         foreach (var run in hasRuns ? schedules[0].Runs : [])
-            context.WriteLine($"  {run.Id}  {Text(run),-9}  {KeyText.Display(run.Message ?? "", 300)}".TrimEnd());
+            context.WriteLine($"  {run.Id}  {Text(run),-9}  {KeyText.Display(run.Message?.ReplaceLineEndings(" ") ?? "", 400)}".TrimEnd());
     }
 
     private static string Text(DateTimeOffset? moment) => $"{moment:yyyy-MM-dd HH:mm:ss}";

@@ -12,6 +12,9 @@ internal sealed class ScheduleMetrics(IServiceProvider services, IMeterFactory m
 
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe<ScheduleMetrics>(ServiceLifecycleStage.Active, StartAsync);
 
+    private static Measurement<long>[] Measure(ScheduleRecord record, long? value) =>
+        value is { } known ? [new(known, new KeyValuePair<string, object?>("schedule", record.Definition.Name))] : [];
+
     private Task StartAsync(CancellationToken cancellationToken)
     {
         var store = services.GetRequiredService<ScheduleStore>();
@@ -27,10 +30,7 @@ internal sealed class ScheduleMetrics(IServiceProvider services, IMeterFactory m
 
         void Add(string name, string? unit, string description, Func<ScheduleRecord, long?> measure) => meter.CreateObservableGauge(
             name,
-            () => from record in records.Take() ?? []
-                  let value = measure(record)
-                  where value is not null
-                  select new Measurement<long>(value.Value, new KeyValuePair<string, object?>("schedule", record.Definition.Name)),
+            () => (records.Take() ?? []).SelectMany(record => Measure(record, measure(record))),
             unit,
             description);
     }

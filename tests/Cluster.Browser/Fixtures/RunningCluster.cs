@@ -37,6 +37,9 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>The dashboard's port for PostgreSQL clients.</summary>
     public int SqlPort { get; } = FreePorts.Take(1)[0];
 
+    /// <summary>A port for a PostgreSQL server that a test starts. The silos' connection string <c>source</c> names it.</summary>
+    public int SourcePort { get; } = FreePorts.Take(1)[0];
+
     /// <summary>The AppHost's arguments, besides those for storage, output and that port.</summary>
     internal string[] Arguments { get; init; } = ["--no-tour", "--drills"];
 
@@ -56,6 +59,7 @@ public sealed class RunningCluster : IAsyncLifetime
         // PostgreSQL's drivers and the Python sample read these, in this process and in its children.
         Environment.SetEnvironmentVariable("PGPASSWORD", Secret);
         Environment.SetEnvironmentVariable("CLUSTER_TOKEN", Secret);
+        Variables["ConnectionStrings__source"] = $"Host=127.0.0.1;Port={SourcePort};Username=postgres;Database=postgres";
         var data = Path.Combine(_folder.FullName, "data");
         _appHost = ProgramRun.Start(
             Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, "--sql-port", $"{SqlPort}", .. Arguments], Variables);

@@ -19,8 +19,8 @@ namespace Cluster.Silo.Streams.Driving;
 [Reentrant]
 [GrainType("stream")]
 internal sealed class StreamGrain(
-    StreamServices services, BuildStore builds, SourceCleanup cleanup, TableOutputCheck tables, IClusterMembershipService membership)
-    : Grain, IStreamGrain, IDisposable
+    StreamServices services, BuildStore builds, SourceCleanup cleanup, TableOutputCheck tables, IClusterMembershipService membership,
+    RetainedLog log) : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
     private readonly CancellationTokenSource _stopping = new();
@@ -41,7 +41,9 @@ internal sealed class StreamGrain(
 
     private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
 
-    private StreamStatus? Status => Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null;
+    private StreamStatus? Status => Current is { } stream
+        ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) with { RetainedLogBytes = log.Of(stream.Plan) }
+        : null;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
