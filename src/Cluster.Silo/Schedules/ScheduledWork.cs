@@ -33,8 +33,7 @@ internal sealed partial class ScheduledWork(ClusterClient cluster, ScheduleStore
             _ when Ticks.Of(schedule).After(now) is null => $"would never run: no date matches '{schedule.Cron}'",
             _ when Encoding.UTF8.GetByteCount(schedule.Sql ?? schedule.SagaState) > MaxTextBytes =>
                 $"may have {MaxTextBytes:N0} bytes of SQL or JSON. Move a long query to a view",
-            { Sql: { } sql } => new ScheduleScript(sql).FindProblem(),
-            _ => null,
+            _ => schedule.Sql is { } sql ? new ScheduleScript(sql).FindProblem() : null,
         };
         if (problem is not null)
             throw new ArgumentException($"The schedule {schedule.Name} {problem}.");

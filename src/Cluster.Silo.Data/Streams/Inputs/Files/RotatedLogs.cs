@@ -38,7 +38,9 @@ internal sealed partial class RotatedLogs
     {
         var (folder, name) = (Path.GetDirectoryName(path), Path.GetFileName(path));
         return LogOf(name) is { } log
-            && (name.StartsWith(log, StringComparison.Ordinal) || new[] { ".", ".." }.Any(up => File.Exists(Path.Join(folder, up, log))));
+            && (name.StartsWith(log, StringComparison.Ordinal) || IsIn(folder) || IsIn(Path.Join(folder, "..")));
+
+        bool IsIn(string? place) => File.Exists(Path.Join(place, log));
     }
 
     /// <summary><c>a.csv</c> for an editor's backup, such as <c>a.csv~</c> or <c>a.csv.bak</c>; otherwise null.</summary>

@@ -46,7 +46,8 @@ internal sealed partial class Exclusions(MirrorOutput output, LeftOutName[] earl
             return table with { Columns = kept };
 
         throw new ClusterException($"A copy of {table.Table.Quoted} needs its key {key.Column.Name}, " + (IsGuess(name.Id, key.Number)
-            ? $"whose name suggests a secret. To copy it, use include = ['{name.Table}.{key.Column.Name}'], or --include."
+            ? $"whose name suggests a secret. To copy it, use include = ['{name.Table}.{key.Column.Name}'], or --include. "
+                + "To do without the table, exclude it."
             : "which is excluded. Exclude the whole table, or only other columns."));
     }
 
