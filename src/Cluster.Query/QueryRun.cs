@@ -26,8 +26,8 @@ internal static class QueryRun
                 try
                 {
                     var warnings = new HashSet<string>();
-                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables, warnings))
-                        with { Warnings = [.. warnings] };
+                    var answer = FileGrants.Run(request, () => Answer(request, folder, stored, tables, warnings));
+                    return answer with { Warnings = [.. warnings] };
                 }
                 catch (DuckDBException failure)
                     when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure) || tables.EditsLessAfter(failure))
@@ -123,7 +123,8 @@ internal static class QueryRun
         if (outdated is not null)
             throw new QueryException(outdated);
 
-        text = new CopiedColumns(database, query, uses, parameters).Check(request, text, tables, warnings);
+        var copied = new CopiedColumns(database, query, uses, parameters);
+        text = copied.Check(request, text, tables, warnings);
 
         // The silo that split a query has checked it.
         if (!request.IsTree)
@@ -139,7 +140,9 @@ internal static class QueryRun
             database, text, query with { Tree = uses.WithAliases(tree) }, uses, parameters, tables.Groups, request) is { } analysis)
         {
             // Only the slices of the divided table carry their types. A part infers those of any other table by itself.
-            var obstacle = tables.HasTypes && uses.Sources.Count > 1 ? "it reads one of several tables by the types of its targets" : null;
+            var obstacle = tables.HasTypes && uses.Sources.Count > 1 ? "it reads one of several tables by the types of its targets"
+                : copied.Stored.Count > 0 ? "its columns keep their types from PostgreSQL"
+                : null;
             analysis = analysis with { HasTargetTypes = tables.HasTypes, Obstacle = analysis.Obstacle ?? obstacle };
             return new WorkerFrame(WorkerFrameKind.Analysis, analysis.ToBytes());
         }
@@ -164,7 +167,7 @@ internal static class QueryRun
             return new WorkerFrame(WorkerFrameKind.Stored, JsonSerializer.SerializeToUtf8Bytes(stored.Store(database, command, text)));
 
         if (request.Output.Length > 0)
-            return new WorkerFrame(WorkerFrameKind.Table, OutputWriter.Write(database, command, text, request, stored));
+            return new WorkerFrame(WorkerFrameKind.Table, OutputWriter.Write(database, command, text, request, stored, copied.Stored));
 
         command.CommandText = text;
         if (request.AsArrow)

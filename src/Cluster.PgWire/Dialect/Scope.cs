@@ -42,7 +42,9 @@ internal sealed class Scope(Scope? outer)
     /// <summary>Tables that pipelines write have columns such as UserId, so a name that matches nothing may ignore case.</summary>
     public Term Find(string? table, string name) =>
         Find(table, name, StringComparison.Ordinal) ?? Find(table, name, StringComparison.OrdinalIgnoreCase)
-        ?? throw new PgException(SqlState.UnknownColumn, $"The column {$"{table}.{name}".TrimStart('.')} does not exist.");
+        ?? throw (table is null && Visible(name).Any()
+            ? Translator.Refusal($"the whole row of {name} as a value. Name its columns")
+            : new PgException(SqlState.UnknownColumn, $"The column {$"{table}.{name}".TrimStart('.')} does not exist."));
 
     /// <summary>Returns an expression as the rows after GROUP BY have it.</summary>
     public Term Grouped(Term value) => Keys.AreComputed(value) && ComputedKeys.Contains(value.Sql)

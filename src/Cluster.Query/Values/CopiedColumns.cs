@@ -9,6 +9,9 @@ namespace Cluster.Query;
 /// <summary>Keeps a query from treating the columns of a copy as their text. See <see cref="SourceType"/>.</summary>
 internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery query, TableUses uses, List<DuckDBParameter> parameters)
 {
+    /// <summary>After <see cref="Check"/>: the source's type of each column of a new table; empty if none has one.</summary>
+    public IReadOnlyList<SourceType?> Stored { get; private set; } = [];
+
     /// <summary>Returns the text to run, which differs only for a <see cref="SourceType.Request"/>.</summary>
     /// <exception cref="QueryException">The query must not run.</exception>
     public string Check(WorkerRequest request, string text, QueryTables tables, HashSet<string> warnings)
@@ -47,8 +50,10 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
         }
 
         var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
-        var lacking = read.Where(column => column.IsGenerated && uses.HasStar).Select(column => SourceType.Missing(column.Name));
-        warnings.UnionWith(lacking.Concat(output is { Format: null, Into: [] } ? check.Warnings : []));
+        if (output is { Format: null, Into: [] } && check.Shown.Any(column => column.Type is not null))
+            Stored = [.. check.Shown.Select(column => column.Type)];
+
+        warnings.UnionWith(read.Where(column => column.IsGenerated && uses.HasStar).Select(column => SourceType.Missing(column.Name)));
         return text;
     }
 

@@ -20,7 +20,9 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
     private readonly List<string> _warnings = [];
 
     /// <summary>Writes the files and moves them to the silo's folder. Returns <see cref="WrittenRows"/> as JSON.</summary>
-    public static byte[] Write(DuckDBConnection database, DuckDBCommand command, string text, WorkerRequest request, StoredRows stored)
+    public static byte[] Write(
+        DuckDBConnection database, DuckDBCommand command, string text, WorkerRequest request, StoredRows stored,
+        IReadOnlyList<SourceType?> sourceTypes)
     {
         var output = JsonSerializer.Deserialize<QueryOutput>(request.Output)!;
 
@@ -32,7 +34,8 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             + "Write the rows with several statements, or raise Cluster:Sql:SpillBytes of the silos.");
         var written = limit.Run(command, () => output.Format is null ? writer.WriteTable(text) : writer.WriteFile(text));
         Disk.MoveFolder(folder, output.Folder);
-        return JsonSerializer.SerializeToUtf8Bytes(written);
+        var columns = written.Columns.Select((column, i) => column with { SourceType = sourceTypes.ElementAtOrDefault(i)?.Text });
+        return JsonSerializer.SerializeToUtf8Bytes(written with { Columns = [.. columns] });
     }
 
     /// <summary>The query keeps lines of its own, so that it may end with a comment and errors quote only its text.</summary>

@@ -73,6 +73,9 @@ internal sealed record WrittenColumn(string Name, string Type, IReadOnlyList<Wri
 {
     /// <inheritdoc cref="TargetColumn.Declared"/>
     public string? Declared { get; init; }
+
+    /// <summary>The <see cref="Protocol.SourceType"/> of a column that comes from a copy.</summary>
+    public string? SourceType { get; init; }
 }
 
 /// <summary>A file, by its path from <see cref="QueryOutput.Folder"/>. Values are in DuckDB's notation, by column name.</summary>

@@ -14,7 +14,7 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
     /// <inheritdoc cref="ColumnFlow.ShownTypes"/>
     public IReadOnlyList<(string Name, SourceType? Type)> Shown { get; private set; } = [];
 
-    /// <summary>For a result that is stored or kept up to date, whose columns no longer have these types.</summary>
+    /// <summary>For a stream's result, whose columns no longer have these types.</summary>
     public IEnumerable<string> Warnings => Shown.Where(column => column.Type is not null).Select(column =>
         $"The column {column.Name} of the result is text, and no longer sorts or compares as PostgreSQL's {column.Type!.Name}.");
 

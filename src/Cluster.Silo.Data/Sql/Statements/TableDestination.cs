@@ -34,8 +34,11 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
         if (Schema is not null)
             return Schema;
 
-        var columns = rows.Columns.Select(column =>
-            new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name)) { DeclaredType = column.Declared });
+        var columns = rows.Columns.Select(column => new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name))
+        {
+            DeclaredType = column.Declared,
+            SourceType = column is { Type: "string", Declared: null } ? column.SourceType : null,
+        });
         var schema = new TableSchema([.. columns], PartitionBy);
         schema.Check();
         return schema with { PartitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)] };

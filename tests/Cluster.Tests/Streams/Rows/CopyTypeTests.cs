@@ -90,8 +90,12 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
             + "ON t.id = r.id + 1) SELECT";
         Assert.Equal("10 days", await Sql.TextAsync($"{chain} took FROM r WHERE id = 3"));
         await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync($"{chain} max(took) FROM r"));
-        var stored = await Sql.ExecuteAsync(SqlQuery.FromText($"CREATE TABLE {table}_kept AS SELECT id, price FROM {table}"), Token);
-        Assert.Contains("no longer sorts or compares as PostgreSQL's money", Assert.Single(stored.Warnings), StringComparison.Ordinal);
+
+        // A table that is made from a copy keeps the types, unless a cast asks for the text.
+        await Sql.RunAsync($"CREATE TABLE {table}_kept AS SELECT id, price AS cost, price::VARCHAR AS shown FROM {table}");
+        var sorted = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync($"SELECT max(cost) FROM {table}_kept"));
+        Assert.Contains("has the type money", sorted.Message, StringComparison.Ordinal);
+        Assert.Equal("$9.50", await Sql.TextAsync($"SELECT max(shown) FROM {table}_kept"));
 
         // A former copy is the user's to change, and its columns still have their meaning.
         await Sql.RunAsync($"DROP STREAM {Name}");
