@@ -1,4 +1,5 @@
 using Cluster.OrleansTransactions;
+using Cluster.Silo.Registers.Configuration;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Security;
 using Microsoft.Extensions.DependencyInjection;
@@ -133,6 +134,10 @@ public sealed class EngineSwitchTests : IAsyncDisposable
             silo.Services.AddKeyedSingleton<IGrainStorage>(
                 Purse.Storage, (services, _) => new FailingStorage(services.GetRequiredService<IGrainStorage>(), this));
         });
+
+        // A silo sets up its registers after its start, and nothing retries an Orleans transaction that comes too early.
+        var registers = _silo.Services.GetRequiredService<RegisterConfigurations>();
+        await Eventually.TrueAsync(() => registers.Latest?.Shards.All(shard => shard.IsActive) == true, "the registers are served");
     }
 
     private sealed class FailingStorage(IGrainStorage storage, EngineSwitchTests test) : IGrainStorage
