@@ -44,8 +44,8 @@ internal sealed class ClusterLocation
 
         if (client)
         {
-            return new ClusterLocation(
-                FindAppHostOfEnvironment(),
+            return OfEnvironment() ?? new ClusterLocation(
+                null,
                 null,
                 "The environment specifies a cluster (Orleans__ClusterId) but no AppHost. "
                 + "Specify the AppHost's .cluster folder with --data DIR.");
@@ -110,14 +110,20 @@ internal sealed class ClusterLocation
         $"No cluster is running in {folder}: it has no {ControlClient.FileName}. Start one there with 'cluster up --data {folder}'.");
 
     /// <summary>Finds the AppHost after <c>cluster env</c>, unless the user has since pointed the variables at another cluster.</summary>
-    private static ControlInfo? FindAppHostOfEnvironment()
+    private static ClusterLocation? OfEnvironment()
     {
         var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build();
         if (environment["CLUSTER_DATA"] is not { Length: > 0 } folder || ControlClient.FindIn(folder) is not { } appHost)
             return null;
 
-        var own = new ConfigurationBuilder().AddJsonFile(Path.Combine(appHost.DataFolder, ClientFile), optional: true).Build();
-        return own["Orleans:ClusterId"] == environment["Orleans:ClusterId"] ? appHost : null;
+        var file = Path.Combine(appHost.DataFolder, ClientFile);
+        var (own, id) = (new ConfigurationBuilder().AddJsonFile(file, optional: true).Build(), environment["Orleans:ClusterId"]);
+        if (own["Orleans:ClusterId"] == id)
+            return new ClusterLocation(appHost, null, "");
+
+        // Each run has its own ID and ports, but a data folder keeps its secret.
+        var isOfEarlierRun = Guid.TryParseExact(id?.Split('-')[^1], "N", out _) && own["Cluster:Secret"] == environment["Cluster:Secret"];
+        return isOfEarlierRun ? new ClusterLocation(appHost, file, "") : null;
     }
 
     private static bool EnvironmentNamesCluster() =>

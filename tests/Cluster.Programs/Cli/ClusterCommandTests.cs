@@ -191,6 +191,11 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Equal(JsonValueKind.Object, status.GetProperty("appHost").ValueKind);
         Assert.Equal("silo-1", status.GetProperty("silos")[0].GetProperty("name").GetString());
 
+        // A shell keeps the variables of an earlier run.
+        var current = elsewhere.Variables["Orleans__ClusterId"];
+        elsewhere.Variables["Orleans__ClusterId"] = $"cluster-{Guid.NewGuid():N}";
+        Assert.Equal(current, (await elsewhere.DocumentAsync("env")).GetProperty("Orleans__ClusterId").GetString());
+
         elsewhere.Variables["Orleans__ClusterId"] = "another";
         Assert.Equal(3, (await elsewhere.RunAsync("down")).ExitCode);
     }
