@@ -9,8 +9,9 @@ public sealed class SafeFunctionsTests
     [Fact]
     public void Scalars_AreNeitherVolatileNorAggregates()
     {
-        // The worker adds pg_compute. DuckDB calls error volatile, but it fails in the same way on every silo.
-        Assert.Empty(SafeFunctions.Scalars.Except(Functions("function_type IN ('scalar', 'macro')")).Except(["unnest", "pg_compute"]));
+        // The worker adds pg_compute and pg_json. DuckDB calls error volatile, but it fails in the same way on every silo.
+        string[] others = ["unnest", "pg_compute", "pg_json"];
+        Assert.Empty(SafeFunctions.Scalars.Except(Functions("function_type IN ('scalar', 'macro')")).Except(others));
         Assert.Equal(["error"], SafeFunctions.Scalars.Intersect(Functions("function_type = 'aggregate' OR stability <> 'CONSISTENT'")));
     }
 
