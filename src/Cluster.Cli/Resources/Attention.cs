@@ -16,7 +16,7 @@ internal sealed record Attention(string Kind, string Name, string Problem)
 
     /// <summary>Names only the first silo for each problem, because all silos report a lost database or quorum.</summary>
     public static IEnumerable<Attention> Of(IEnumerable<SiloInfo> silos, DateTimeOffset now) => silos
-        .Select(silo => new Attention("silo", silo.Name, silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now) ?? ""))
+        .Select(silo => new Attention("silo", silo.Name, ProblemOf(silo, now) ?? ""))
         .Where(one => one.Problem.Length > 0).DistinctBy(one => one.Problem);
 
     public static IEnumerable<Attention> Of(ScheduleStatus schedule) =>
@@ -46,4 +46,7 @@ internal sealed record Attention(string Kind, string Name, string Problem)
 
         Attention OfStream(string text) => new("stream", stream.Name, text);
     }
+
+    private static string? ProblemOf(SiloInfo silo, DateTimeOffset now) =>
+        silo.StorageProblem ?? silo.QuorumProblem ?? silo.Backup?.FindProblem(now);
 }

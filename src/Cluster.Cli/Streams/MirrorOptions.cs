@@ -59,12 +59,13 @@ internal sealed class MirrorOptions
             var addsMore = Array.Exists<Option>([_all, _schemas, _types], option => result.GetResult(option) is { Implicit: false });
             string[] selected = [.. result.GetValue(_excluded) ?? [], .. result.GetValue(_included) ?? []];
             var takesSchemas = result.GetValue(_all) || result.GetValue(_schemas) is [_, ..];
-            var hasOnlyNames = hasTables && !isRefresh && !addsMore && selected is [];
+            var changesSelection = addsMore || selected is not [];
+            var hasOnlyNames = hasTables && !isRefresh && !changesSelection;
             if (result.GetValue(_types)?.FirstOrDefault(type => Split(type) is null) is { } wrong)
                 result.AddError($"--type '{wrong}' is not valid. Write it as orders.rate=DOUBLE.");
             else if (isRemoval && !hasOnlyNames)
                 result.AddError("--remove takes only the names of copies.");
-            else if (isRefresh && (addsMore || selected is not []))
+            else if (isRefresh && changesSelection)
                 result.AddError("--again takes only the names of copies.");
             else if (!(isRefresh || hasTables || addsMore))
                 result.AddError("Name the tables to copy, or use --all.");

@@ -32,8 +32,7 @@ internal static class Casts
 
     public static Term Typed(Term value) => Convert(value, value.Type ?? PgType.Text);
 
-    public static Term Implicit(Term value, PgType type) => IsImplicit(value.Type, type)
-        || (value.Type?.Source?.Element is not null && type.Element is not null && IsImplicit(ArrayTexts.Open(value).Type, type))
+    public static Term Implicit(Term value, PgType type) => IsImplicit(value.Type, type) || IsFittingCopiedArray(value, type)
         ? Convert(value, type)
         : throw new PgException(SqlState.TypeMismatch, $"A value is {value.Type!.SqlName} where {type.SqlName} is needed. Add a cast.");
 
@@ -79,8 +78,12 @@ internal static class Casts
             throw Translator.Refusal("a comparison of json. Cast it to jsonb");
 
         var isOrder = symbol is "<" or "<=" or ">" or ">=";
-        return types.Count < 2 || !types.Contains("float4") ? Unify(values).ConvertAll(one => isOrder ? Keys.Sorted(one) : Keys.Equal(one))
-            : values.Count == 2 ? [.. values.Select(value => Implicit(value, PgType.Float8))]
+        var mixesReal = types.Count > 1 && types.Contains("float4");
+        if (!mixesReal)
+            return Unify(values).ConvertAll(one => isOrder ? Keys.Sorted(one) : Keys.Equal(one));
+
+        return values.Count == 2
+            ? [.. values.Select(value => Implicit(value, PgType.Float8))]
             : throw Translator.Refusal("a list that mixes real with other types");
     }
 
@@ -136,6 +139,9 @@ internal static class Casts
             _ => throw Translator.Refusal($"a cast from {value.Type!.SqlName} to {type.SqlName}"),
         };
     }
+
+    private static bool IsFittingCopiedArray(Term value, PgType type) =>
+        value.Type?.Source?.Element is not null && type.Element is not null && IsImplicit(ArrayTexts.Open(value).Type, type);
 
     private static Term Native(Term value, PgType type) => new($"CAST({value.Sql} AS {(value with { Type = type }).DuckType})", type);
 

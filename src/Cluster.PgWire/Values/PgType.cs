@@ -45,7 +45,7 @@ internal sealed record PgType(int Oid, int ArrayOid, string Name, string SqlName
     /// <summary>Set for a type of a copy's source that DuckDB lacks. Clients get its values as text.</summary>
     public SourceType? Source { get; private init; }
 
-    /// <summary>The type that stands for this one in a result.</summary>
+    /// <summary>The type that a client receives for values of this type.</summary>
     public PgType Shown => Source is not null ? Text : Element?.Shown.ToArray() ?? this;
 
     public static PgType Of(SourceType source) => Text with { Name = "copied", SqlName = source.Name, Source = source };

@@ -22,6 +22,8 @@ internal static class LateRows
     private const int WindowsOfTask = 8;
     private const int MaxKnown = 100_000;
 
+    private static readonly string[] Filters = ["where_clause", "having", "qualify", "sample"];
+
     /// <summary>The searches that found nothing.</summary>
     private static readonly HashSet<(string Path, FileVersion? Version, string Signs)> KnownClean = [];
 
@@ -75,7 +77,7 @@ internal static class LateRows
 
     private static bool OnlyShowsRows(JsonObject root)
     {
-        var hasClause = (root["where_clause"] ?? root["having"] ?? root["qualify"] ?? root["sample"]) is not null;
+        var hasClause = Array.Exists(Filters, clause => root[clause] is not null);
         var isGrouped = root["group_sets"] is JsonArray { Count: > 0 } || Text(root, "aggregate_handling") != "STANDARD_HANDLING";
         var computes = Nodes(root["select_list"]).Any(node => Text(node, "class") is "FUNCTION" or "WINDOW" or "SUBQUERY");
         return !(hasClause || isGrouped || computes);

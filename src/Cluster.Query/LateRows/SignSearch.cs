@@ -39,7 +39,9 @@ internal sealed class SignSearch(LateSigns signs)
             var rest = text[at..];
             var line = rest[..LineLength(rest)];
             var isCutOff = line.Length == rest.Length && length < text.Length;
-            if (isCutOff || (hasLabels && MayBeTotals(line)) || (hasQuotes && MaySwallowRows(line, rest)))
+            var mayBeTotals = hasLabels && MayBeTotals(line);
+            var maySwallowRows = hasQuotes && MaySwallowRows(line, rest);
+            if (isCutOff || mayBeTotals || maySwallowRows)
                 return true;
 
             at += line.Length + 1;
@@ -72,7 +74,11 @@ internal sealed class SignSearch(LateSigns signs)
     private bool MaySwallowRows(ReadOnlySpan<byte> line, ReadOnlySpan<byte> rest)
     {
         var last = line.LastIndexOf(Quote);
-        var opensField = last >= 0 && line[..last].TrimEnd((byte)' ') is var before && (before.IsEmpty || before[^1] == _separator);
+        if (last < 0)
+            return false;
+
+        var before = line[..last].TrimEnd((byte)' ');
+        var opensField = before.IsEmpty || before[^1] == _separator;
         if (!opensField || line.Count(_separator) != signs.Fields - 1)
             return false;
 

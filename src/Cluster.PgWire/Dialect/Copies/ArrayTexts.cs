@@ -38,8 +38,10 @@ internal static class ArrayTexts
 
     /// <summary>Converts the text <c>item</c>; null for a type without operations.</summary>
     private static Term? Element(SourceType type) =>
-        type.IsEnum || type.IsCaseless || type.Name is "interval" or "bytea" ? CopiedTypes.Read("item", type)
+        IsReadLikeAColumn(type) ? CopiedTypes.Read("item", type)
         : PgType.Named(type.Name) is { DuckName: not "JSON" } known && known.SqlName == type.Name
             ? Casts.Convert(new("item", PgType.Text), Casts.Plain(known))
         : null;
+
+    private static bool IsReadLikeAColumn(SourceType type) => type.IsEnum || type.IsCaseless || type.Name is "interval" or "bytea";
 }

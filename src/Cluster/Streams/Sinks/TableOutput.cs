@@ -59,7 +59,7 @@ internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<Data
     public LeftOutName[] LeftOut { get; init; } = [];
 }
 
-/// <summary>Tables of a schema, or their columns. A <c>*</c> in either name stands for any text.</summary>
+/// <summary>Tables of a schema, or their columns. A <c>*</c> in either name matches any string.</summary>
 internal sealed record NamePattern(string Schema, string Table, string? Column);
 
 /// <summary>A table or a column that stays out of the copies under any later name.</summary>

@@ -39,7 +39,7 @@ internal sealed class TextRows(IEnumerable<Func<string, string?>> conversions)
         _ => "VARCHAR",
     };
 
-    /// <summary>See <see cref="Cluster.Streams.DatabaseColumn.SourceType"/>. A user who chooses VARCHAR asks for text.</summary>
+    /// <summary>See <see cref="Cluster.Streams.DatabaseColumn.SourceType"/>. It is null if the user has chosen a type.</summary>
     public static string? SourceTypeOf(PostgresColumn column, string? chosen)
     {
         var isText = column is { Type: "text" or "character varying" or "bpchar" or "name", Details: "" };
