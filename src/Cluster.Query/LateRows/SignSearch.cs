@@ -54,6 +54,7 @@ internal sealed class SignSearch(LateSigns signs)
     private bool MayBeTotals(ReadOnlySpan<byte> line)
     {
         var hasLabel = false;
+        ReadOnlySpan<byte> first = default;
         for (var values = 0; !line.IsEmpty && (hasLabel || values < TotalsRow.LabelFields);)
         {
             line = line.TrimStart((byte)' ');
@@ -64,11 +65,12 @@ internal sealed class SignSearch(LateSigns signs)
                 return true;
 
             hasLabel |= TotalsRow.IsLabel(field);
+            first = first.IsEmpty ? field : first;
             values += field.IsEmpty ? 0 : 1;
             line = line[Math.Min(end + 1, line.Length)..];
         }
 
-        return false;
+        return hasLabel && NumberText.IsNumber(first);
     }
 
     private bool MaySwallowRows(ReadOnlySpan<byte> line, ReadOnlySpan<byte> rest)

@@ -55,6 +55,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     [InlineData("firm,v\nBP,1…\nTotal,7\n", "sum(v)", "21007")]
     [InlineData("item,v\na,1…\nSubtotal,21000\nb,5\n", "sum(v)", "21005")]
     [InlineData("region,item,v\nx,a,1…\n\"x, y\",\"x Total\",21000\ny,b,5\n", "sum(v)", "21005")]
+    [InlineData("v,item\n1,a…\n21000,Subtotal\n5,b\n", "sum(v)", "21005")]
     [InlineData("item,total\na,1…\nTotal,7\nb,5\n", "sum(total)", "21012")]
     [InlineData("v\n0.30000000000000004…\n12345678901234567.89\n", "max(v)::VARCHAR", "12345678901234567.89000000000000000")]
     [InlineData("{\"id\":1}\n{\"id\":1,\"Amount\":1}…\n{\"id\":2,\"amount\" :7}\n", "sum(amount)", "21007")]
