@@ -94,7 +94,7 @@ internal static class QueryRun
             text = tables.Create(database, written, uses, files, parameters);
             StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
             TextFiles.CheckCalls(database, uses.Sources.Where(source => tables.SourceOf(source) is null), parameters, request.Threads);
-            outdated = NotedTypes.Refusal(database, text, query, uses, parameters);
+            outdated = NotedTypes.Refusal(database, text, query, uses, parameters, request.Views);
             targets = new TargetTypes(database, tables, written, parameters);
             DoubtfulWork.Refuse(request, query, uses, tables, targets, parameters);
             typed = targets.Choose(request, query, uses);
@@ -117,7 +117,7 @@ internal static class QueryRun
             text = tables.Create(database, typed, uses, files, parameters);
 
             // A view may have been described with the type that a file's column takes from a table's.
-            outdated = outdated is null ? null : NotedTypes.Refusal(database, text, query, uses, parameters);
+            outdated = outdated is null ? null : NotedTypes.Refusal(database, text, query, uses, parameters, request.Views);
         }
 
         if (outdated is not null)

@@ -39,6 +39,9 @@ internal static class Casts
     /// <summary>Converts a value for a table's column.</summary>
     public static Term Assign(Term value, Term column)
     {
+        if (column.Original is not null)
+            CopiedTypes.CheckAssignment(value, column);
+
         // A table that has been a copy stores the text of such a column.
         var type = column.Original is null ? column.Type! : PgType.Text;
         var isStoredAlike = type.DuckName == value.Type?.DuckName;

@@ -151,7 +151,9 @@ internal sealed partial class Translator
             return head;
 
         var rows = Query();
-        var columns = Renamed(rows.Columns, names).ConvertAll(column => SqlText.Identifier(column.Name));
+        rows = rows with { Columns = Renamed(rows.Columns, names) };
+        rows = rows.Columns.Exists(CopiedTypes.IsComputed) ? Project(rows, (value, _) => CopiedTypes.Kept(value)) : rows;
+        var columns = rows.Columns.ConvertAll(column => SqlText.Identifier(column.Name));
         return columns.Distinct(StringComparer.OrdinalIgnoreCase).Count() == columns.Count
             ? $"{head} AS SELECT{(_isCreatingView ? OwnText() : " ")}* FROM ({rows.Sql}) _q({string.Join(", ", columns)})"
             : throw new PgException(SqlState.AmbiguousColumn, "Two columns have the same name. Rename one with AS.");

@@ -10,7 +10,8 @@ internal static class NotedTypes
 {
     /// <summary>Returns why the query must not run, or null if each column that it uses still has its type.</summary>
     public static string? Refusal(
-        DuckDBConnection database, string text, CheckedQuery query, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters)
+        DuckDBConnection database, string text, CheckedQuery query, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyList<ViewFile> views)
     {
         try
         {
@@ -36,11 +37,11 @@ internal static class NotedTypes
 
             // The source may be a view that reads tables.
             CatalogTables.Create(database, query.Tables, columns: null);
-            return ResultColumns.OfPart(database, $"FROM {source}", parameters);
+            return ViewTables.WithTypes(ResultColumns.OfPart(database, $"FROM {source}", parameters), views, source.Trim('"'));
         }
     }
 
-    /// <summary>Only a table says what its columns are in their source. A view's columns are checked where they are used.</summary>
+    /// <summary>Only a table or a stream's view knows the source's types. Another view's columns are checked where they are used.</summary>
     private static string Described(string source, ResultColumn column, string noted) =>
         column.SourceType is { } type ? new SourceType(type).Described
         : column.Type == FileColumn.Text && CatalogTables.Find(source.Trim('"')) is null ? noted

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -20,6 +21,22 @@ internal static class ViewTables
         }
 
         return [.. tables.Where(table => !views.Any(view => view.Name.Equals(table, StringComparison.OrdinalIgnoreCase)))];
+    }
+
+    /// <summary>The columns of a view that have a <see cref="SourceType"/>; none if there is no such view.</summary>
+    public static List<ResultColumn> Typed(IReadOnlyList<ViewFile> views, string name) =>
+    [
+        .. from view in views
+           where SqlText.IsSameName(view.Name, name)
+           from type in JsonSerializer.Deserialize<Dictionary<string, string>>(view.SourceTypes)!
+           select new ResultColumn(type.Key, FileColumn.Text) { SourceType = type.Value },
+    ];
+
+    /// <summary>Gives the described columns of a view their source types.</summary>
+    public static IEnumerable<ResultColumn> WithTypes(IEnumerable<ResultColumn> columns, IReadOnlyList<ViewFile> views, string name)
+    {
+        var typed = Typed(views, name);
+        return columns.Select(column => typed.Find(one => one.Name == column.Name) ?? column);
     }
 
     private static string Rows(ViewFile view, string columns) =>

@@ -17,9 +17,10 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
     public string Check(WorkerRequest request, string text, QueryTables tables, HashSet<string> warnings)
     {
         // The silo that split a query has checked it.
-        var copies = request.IsTree || query.Tree is null ? [] : query.Tables.Select(CatalogTables.Find).OfType<PinnedTable>().ToList();
+        IEnumerable<string> names = request.IsTree || query.Tree is null ? [] : query.Tables;
         var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table" or "histogram");
-        var read = copies.SelectMany(ColumnsOf).Where(one => one.SourceType is not null && (hidesTables || MayRead(one))).ToList();
+        var read = names.SelectMany(name => ColumnsOf(name) ?? ViewTables.Typed(request.Views, name))
+            .Where(one => one.SourceType is not null && (hidesTables || MayRead(one))).ToList();
         if (read.Count == 0)
             return text;
 
@@ -30,8 +31,8 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
             return text;
 
         var types = new TargetTypes(database, tables, text, parameters);
-        var check = new SourceTypeCheck(
-            node => CatalogTables.Find(Text(node, "table_name") ?? "") is { } table ? ColumnsOf(table) : types.Describe(node));
+        var check = new SourceTypeCheck(node => ColumnsOf(Text(node, "table_name") ?? "")
+            ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, Text(node, "table_name") ?? "") : null));
         var refusal = QueryTree.IsAnalysable(query.Tree!) ? check.Follow(described ?? root) : null;
         if (isRequest)
             return WithSourceTypes(text, check, CatalogTables.Find(Text(described!["from_table"], "table_name") ?? "")?.Generated ?? []);
@@ -52,13 +53,28 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
         var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
         if (output is { Format: null, Into: [] } && check.Shown.Any(column => column.Type is not null))
             Stored = [.. check.Shown.Select(column => column.Type)];
+        else if (output is { Into: [_, ..] })
+            CheckInsert(output, check.Shown);
 
         warnings.UnionWith(read.Where(column => column.IsGenerated && uses.HasStar).Select(column => SourceType.Missing(column.Name)));
         return text;
     }
 
-    private static IEnumerable<ResultColumn> ColumnsOf(PinnedTable table) =>
-        table.Columns.Concat(table.Generated.Select(ResultColumn.Generated));
+    private static IEnumerable<ResultColumn>? ColumnsOf(string name) =>
+        CatalogTables.Find(name) is { } table ? table.Columns.Concat(table.Generated.Select(ResultColumn.Generated)) : null;
+
+    private static void CheckInsert(QueryOutput output, IReadOnlyList<(string Name, SourceType? Type)> shown)
+    {
+        var targets = ColumnAssignment.Listed(output);
+        foreach (var (index, (name, type)) in shown.Index())
+        {
+            var target = output.Matching is ColumnMatching.ByName or ColumnMatching.KnownNames
+                ? targets.Find(one => SqlText.IsSameName(one.Name, name))
+                : targets.ElementAtOrDefault(index);
+            if (target is not null && type?.Misfit(target.Name, target.ValueType, target.SourceType) is { } refusal)
+                throw new QueryException(refusal);
+        }
+    }
 
     private static string WithSourceTypes(string describe, SourceTypeCheck check, string[] generated)
     {

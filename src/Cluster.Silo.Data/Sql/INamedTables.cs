@@ -22,4 +22,7 @@ internal sealed record NamedTable(string Name, string Columns, byte[] Lines)
 {
     /// <summary>Why the rows may be out of date, or null.</summary>
     public string? Warning { get; init; }
+
+    /// <inheritdoc cref="Cluster.Streams.Protocol.StreamPlan.SourceTypes"/>
+    public Dictionary<string, string>? SourceTypes { get; init; }
 }

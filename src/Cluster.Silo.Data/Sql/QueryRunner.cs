@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
@@ -151,7 +152,8 @@ internal sealed class QueryRunner(
         async Task<WorkerFrame> AskAsync(QueryWorker worker, WorkerRequest request, CancellationToken stop)
         {
             var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, WorkerRequest.StoredFolder)).FullName;
-            var files = tables.Select((table, i) => new ViewFile(table.Name, table.Columns, Path.Combine(folder, $"view-{i}.json")))
+            var files = tables.Select((table, i) => new ViewFile(
+                    table.Name, table.Columns, Path.Combine(folder, $"view-{i}.json"), JsonSerializer.Serialize(table.SourceTypes ?? [])))
                 .ToList();
             await Task.WhenAll(files.Zip(tables, (file, table) => File.WriteAllBytesAsync(file.Path, table.Lines, stop)))
                 .ConfigureAwait(false);

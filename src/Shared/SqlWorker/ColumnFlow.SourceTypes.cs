@@ -30,6 +30,9 @@ internal sealed partial class ColumnFlow
     /// <summary>The result's columns, each with its source's type if it shows values of only one.</summary>
     public IReadOnlyList<(string Name, SourceType? Type)> ShownTypes { get; private set; } = [];
 
+    /// <summary>The values that have their type from <see cref="SourceType.Mark"/>, and not from a table.</summary>
+    public List<FileColumn> Marked { get; } = [];
+
     private static IEnumerable<FileColumn> Sourced(Value value) =>
         value.Flows.Where(flow => flow is { Route: < Route.CastToText, Column.SourceType: not null }).Select(flow => flow.Column);
 
@@ -49,9 +52,7 @@ internal sealed partial class ColumnFlow
     private static void UseInComparison(Value value, Value other, bool isOrder) =>
         Use(value, "compare it", type => !isOrder && (type.IsEnum || (type.HasOneSpelling && type == SourceTypeOf(other))));
 
-    /// <summary>DuckDB would read the text of other types wrongly, such as the digits of a bytea as bytes.</summary>
-    private static void UseInCast(Value value, string target) => Use(value, "cast it", type =>
-        target == FileColumn.Text || type is { IsJson: true } or { IsEnum: true } || (type.Name, target) is ("interval", "INTERVAL"));
+    private static void UseInCast(Value value, string target) => Use(value, "cast it", type => type.CanBeCastTo(target));
 
     private static void UseInFunction(Value value, string function) =>
         Use(value, function is "" or [>= 'A' and <= 'Z', ..] ? "compute with it" : $"apply {function} to it", type => type switch
@@ -65,8 +66,15 @@ internal sealed partial class ColumnFlow
         });
 
     /// <summary>Returns null for a call that the rules for all columns cover.</summary>
-    private static Value? CallWithSourceTypes(JsonObject call, string name, List<Value> arguments)
+    private Value? CallWithSourceTypes(JsonObject call, string name, List<Value> arguments)
     {
+        if (ChecksSourceTypes && name == "replace" && arguments is [var value, { Literal: "" }, { Literal: { } mark }]
+            && mark.Split('\n', 2) is [var column, var described] && SourceType.Parse(described) is { } marked)
+        {
+            Marked.Add(new FileColumn(column, new SqlType(FileColumn.Text), isInferred: true) { SourceType = marked });
+            return Sourced(value).Any() ? value : new Value(FileColumn.Text, [new Flow(Marked[^1])]);
+        }
+
         if (!arguments.SelectMany(Sourced).Any() || Matching.Contains(name))
             return null;
 

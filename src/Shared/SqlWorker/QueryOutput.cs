@@ -58,6 +58,9 @@ internal sealed record TargetColumn(string Name, string Type, bool IsNullable)
     /// <summary>The column's own type, if the files hold its values as text.</summary>
     public string? Declared { get; init; }
 
+    /// <inheritdoc cref="WrittenColumn.SourceType"/>
+    public string? SourceType { get; init; }
+
     /// <summary>The type that a value must fit.</summary>
     internal string ValueType => Declared ?? Type;
 }

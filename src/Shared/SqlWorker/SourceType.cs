@@ -42,6 +42,19 @@ internal sealed record SourceType(string Text)
 
     public IEnumerable<string> Labels => SqlToken.Read(Text).Where(token => token.Kind == SqlTokenKind.Literal).Select(one => one.Value);
 
+    /// <summary>Tells the query worker that a computed column has this type. Replacing an empty text changes no value.</summary>
+    public string Mark(string sql, string column) => $"replace({sql}, '', {SqlText.Quoted($"{column.Replace('\n', ' ')}\n{Described}")})";
+
+    /// <summary>Whether DuckDB reads the text rightly. It would take the digits of a bytea for bytes, for example.</summary>
+    public bool CanBeCastTo(string type) => type == "VARCHAR" || IsJson || IsEnum || (Name, type) is ("interval", "INTERVAL");
+
+    /// <summary>Returns why a table's column cannot take these values, or null. As in PostgreSQL, a column of text takes any.</summary>
+    public string? Misfit(string column, string type, string? sourceType) =>
+        (sourceType is null ? null : new SourceType(sourceType).Name) is var other && (other is null ? CanBeCastTo(type) : other == Name)
+            ? null
+            : $"The column {column} is {other ?? type}, but its value has the type {Name} in PostgreSQL. "
+                + "To store that value's text, add ::VARCHAR.";
+
     /// <summary>Reads a type of a description; null if it is one of DuckDB's.</summary>
     public static SourceType? Parse(string type) => type.StartsWith(Prefix, StringComparison.Ordinal) ? new(type[Prefix.Length..]) : null;
 

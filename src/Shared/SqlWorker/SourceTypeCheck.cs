@@ -14,10 +14,6 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
     /// <inheritdoc cref="ColumnFlow.ShownTypes"/>
     public IReadOnlyList<(string Name, SourceType? Type)> Shown { get; private set; } = [];
 
-    /// <summary>For a stream's result, whose columns no longer have these types.</summary>
-    public IEnumerable<string> Warnings => Shown.Where(column => column.Type is not null).Select(column =>
-        $"The column {column.Name} of the result is text, and no longer sorts or compares as PostgreSQL's {column.Type!.Name}.");
-
     public static string Refusal(string column, SourceType type, string verb) => type == SourceType.Generated
         ? SourceType.Missing(column)
         : $"The column {column} has the type {type.Name} in PostgreSQL, and only its text is here, so it is not supported to {verb}. "
@@ -29,7 +25,7 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
         var flow = new ColumnFlow(ColumnsOf, _ => true, null) { ChecksSourceTypes = true };
         IsComplete = flow.Follow(query);
         Shown = flow.ShownTypes;
-        var used = _columns.Find(column => column.WrongUse is not null);
+        var used = _columns.Concat(flow.Marked).FirstOrDefault(column => column.WrongUse is not null);
         return used is null ? null : Refusal(used.Name, used.SourceType!, used.WrongUse!);
     }
 

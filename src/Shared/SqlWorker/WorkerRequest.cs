@@ -129,7 +129,7 @@ internal sealed record WorkerRequest
         writer.Write(inputs.Length);
         writer.Write(inputs);
         writer.Write(InputFolder);
-        Write(writer, [.. Views.SelectMany(view => new[] { view.Name, view.Columns, view.Path })]);
+        Write(writer, [.. Views.SelectMany(view => new[] { view.Name, view.Columns, view.Path, view.SourceTypes })]);
         writer.Write(OnlyBucket);
         writer.Write(Folder);
         writer.Write(Parameters.Length);
@@ -169,7 +169,7 @@ internal sealed record WorkerRequest
             OnlyNames = reader.ReadBoolean(),
             Inputs = QueryInputs.Read(reader.ReadBytes(reader.ReadInt32())),
             InputFolder = reader.ReadString(),
-            Views = [.. ReadTexts(reader).Chunk(3).Select(view => new ViewFile(view[0], view[1], view[2]))],
+            Views = [.. ReadTexts(reader).Chunk(4).Select(view => new ViewFile(view[0], view[1], view[2], view[3]))],
             OnlyBucket = reader.ReadInt32(),
             Folder = reader.ReadString(),
             Parameters = reader.ReadBytes(reader.ReadInt32()),
@@ -210,8 +210,12 @@ internal sealed record WorkerRequest
 /// <param name="Path">Packed rows, a Parquet file or a database of DuckDB.</param>
 internal sealed record RowsFile(string Table, string Path);
 
-/// <summary>The rows of a view in a file of JSON lines, with their columns as <c>read_json</c> takes them.</summary>
-internal sealed record ViewFile(string Name, string Columns, string Path)
+/// <summary>The rows of a stream's view.</summary>
+/// <param name="Name">The view's name.</param>
+/// <param name="Columns">The columns, as <c>read_json</c> takes them.</param>
+/// <param name="Path">A file of JSON lines.</param>
+/// <param name="SourceTypes">A JSON object with the <see cref="SourceType"/> of each column that has one.</param>
+internal sealed record ViewFile(string Name, string Columns, string Path, string SourceTypes)
 {
     /// <summary>Stands in <see cref="Columns"/> for a decimal of .NET. DuckDB writes its own types without the space.</summary>
     public const string AnyDecimal = "DECIMAL(38, 9)";

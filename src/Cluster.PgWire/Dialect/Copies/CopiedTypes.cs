@@ -29,10 +29,17 @@ internal static class CopiedTypes
     /// <summary>The cast tells the query worker that the text is meant.</summary>
     public static string TextOf(Term value) => $"CAST({value.Original ?? value.Sql} AS VARCHAR)";
 
-    /// <summary>A view keeps the labels with which it was created, so it can meet another one.</summary>
+    /// <summary>Whether the query worker may not see the value's type, as with an element of an array.</summary>
+    public static bool IsComputed(Term value) => value is { Original: null, Type: { Source: not null } or { Element.Source: not null } };
+
+    /// <summary>Keeps a value's type in a view or a new table, which would otherwise have plain text.</summary>
+    public static Term Kept(Term value) => !IsComputed(value) ? value
+        : value.Like(value.Type!.Source?.Mark(value.Sql, value.Name) ?? throw Refusal("a view or a table with computed", value));
+
+    /// <summary>A view, a stream's result and a new table keep the labels of their creation, so they can meet another one.</summary>
     public static string PositionOf(Term label, SourceType type) =>
         $"CASE WHEN {label.Repeated()} IS NOT NULL THEN coalesce(list_position([{string.Join(", ", type.Labels.Select(SqlText.Quoted))}], "
-        + $"{TextOf(label)}), error({SqlText.Quoted($"The enum {type.Name} has new labels. If a view sorts them, replace it.")})) END";
+        + $"{TextOf(label)}), error({SqlText.Quoted($"The enum {type.Name} has new labels. Recreate the view, stream or table.")})) END";
 
     /// <summary>The server's locale decides the spelling, but all amounts have the same number of places.</summary>
     public static string CentsOf(Term money) => $"(CASE WHEN regexp_matches({TextOf(money)}, '[-(]') THEN -1 ELSE 1 END "
@@ -47,6 +54,14 @@ internal static class CopiedTypes
         ({ IsEnum: true } or { IsCaseless: true }, _) => literal with { Type = type },
         _ => throw Refusal("literals and parameters for", literal with { Type = type }),
     };
+
+    /// <summary>A column takes the values of its own type, and any text, which the user vouches for.</summary>
+    public static void CheckAssignment(Term value, Term column)
+    {
+        var isSame = value.Type?.SqlName == column.Type!.SqlName || (value.Type?.DuckName, column.Type.DuckName) is ("JSON", "JSON");
+        if (!isSame && value.Type is { } type && type != PgType.Text)
+            throw new PgException(SqlState.TypeMismatch, $"The column {column.Name} is {column.Type.SqlName}, not {type.SqlName}.");
+    }
 
     /// <summary>Applies a cast from one of these types, or returns null.</summary>
     public static Term? Convert(Term value, PgType type) => (value.Type?.Source, type.Name) switch

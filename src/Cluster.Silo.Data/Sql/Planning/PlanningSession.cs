@@ -76,7 +76,7 @@ internal sealed partial class PlanningSession(
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JsonObject query) =>
         await DescribeAsync(await TextAsync(query).ConfigureAwait(false)).ConfigureAwait(false);
 
-    /// <summary>Describes the user's whole query, and checks its comparisons. The worker does not check a plain DESCRIBE.</summary>
+    /// <summary>Describes the user's whole query with its source types, and checks it. The worker does not check a DESCRIBE.</summary>
     public async Task<IReadOnlyList<ResultColumn>> CheckAsync(JsonObject query)
     {
         var typed = _withGenerated.Values.SelectMany(columns => columns).Where(column => column.SourceType is not null).ToList();
@@ -89,8 +89,7 @@ internal sealed partial class PlanningSession(
         if (!check.IsComplete && typed.Find(column => !column.IsGenerated && MayRead(column.Name)) is { } doubtful)
             throw new TableException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
 
-        Warnings.AddRange(check.Warnings);
-        return result;
+        return check.IsComplete ? [.. result.Zip(check.Shown, (column, shown) => column with { SourceType = shown.Type?.Text })] : result;
 
         bool MayRead(string column) => SqlToken.Read(text).Any(token => SqlText.IsSameName(token.Value, column))
             || query.Nodes().Any(node => node.Class() == "STAR");

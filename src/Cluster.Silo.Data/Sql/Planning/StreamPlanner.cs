@@ -106,7 +106,8 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
     private static async Task<ContinuousPlan> SplitAsync(
         JsonObject root, SourceRoute route, List<string> names, TimeWindows? windows, PlanningSession session)
     {
-        var whole = new QueryAnalysis(root, await session.CheckAsync(root).ConfigureAwait(false), names);
+        var typed = await session.CheckAsync(root).ConfigureAwait(false);
+        var whole = new QueryAnalysis(root, [.. typed.Select(column => column with { SourceType = null })], names);
         var columns = whole.Columns;
         CheckUnique(columns.Select(column => column.Name), "result", "Rename one with AS.");
         if (ClearNames.OfTables(whole with { Inputs = [.. ClearNames.Defined(whole)] }) is { } unclear)
@@ -127,7 +128,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             var text = windows?.Closing is null
                 ? await session.TextAsync(root).ConfigureAwait(false)
                 : throw Refusal.Of("it has lateness, but computes nothing for a window", "Group by window_start, or remove lateness.");
-            return new ContinuousPlan { Columns = columns, PartialColumns = columns, Partial = text, Used = used };
+            return new ContinuousPlan { Columns = typed, PartialColumns = columns, Partial = text, Used = used };
         }
 
         var key = route.Obstacle is null ? levels.Aggregate(default(IReadOnlyList<int>), (below, level) => level.Key(below)) : null;
@@ -145,7 +146,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         await BindAsync(final, columns, session).ConfigureAwait(false);
         var plan = new ContinuousPlan
         {
-            Columns = columns,
+            Columns = typed,
             PartialColumns = partialColumns,
             Partial = await session.TextAsync(steps.Partial).ConfigureAwait(false),
             Combine = await session.TextAsync(steps.Combine).ConfigureAwait(false),

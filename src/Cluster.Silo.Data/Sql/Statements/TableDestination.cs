@@ -22,7 +22,10 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
     public IReadOnlyList<string> NotNull { get; init; } = [];
 
     public static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>
-        [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable) { Declared = column.DeclaredType })];
+    [
+        .. columns.Select(one =>
+            new TargetColumn(one.Name, one.SqlType, one.IsNullable) { Declared = one.DeclaredType, SourceType = one.SourceType }),
+    ];
 
     /// <summary>Adds the columns and partitions of an existing table to an output.</summary>
     public QueryOutput Filling(QueryOutput output) =>

@@ -69,7 +69,9 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder, C
 
         // No program watches a SQL stream, so its readers must learn that it makes no progress.
         var warning = await CheckAsync(name, allowsStale, warns: plan.Sql is not null, cancellationToken);
-        return await ReadAsync(name, cancellationToken) is { } rows ? new(name, rows.Columns, rows.Lines) { Warning = warning } : null;
+        return await ReadAsync(name, cancellationToken) is { } rows
+            ? new(name, rows.Columns, rows.Lines) { Warning = warning, SourceTypes = plan.SourceTypes }
+            : null;
     }
 
     private Task<string?> CheckAsync(string name, bool allowsStale, bool warns, CancellationToken cancellationToken) =>

@@ -41,6 +41,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(21)]
     public string? Warning { get; init; }
 
+    /// <summary>The <see cref="SqlField.SourceType"/> of each column of a SQL stream's view that has one, or null.</summary>
+    [Id(22)]
+    public Dictionary<string, string>? SourceTypes { get; init; }
+
     /// <summary>The length of an epoch while the stream keeps up with its sources, or null for the default.</summary>
     [Id(30)]
     public TimeSpan? Interval { get; init; }

@@ -5,7 +5,12 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Streams;
 
 /// <summary>A column of a SQL stream's source or sink, with its type as DuckDB writes it.</summary>
-internal sealed record SqlField(string Name, string Type);
+internal sealed record SqlField(string Name, string Type)
+{
+    /// <inheritdoc cref="DatabaseColumn.SourceType"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SourceType { get; init; }
+}
 
 /// <summary>A JSON object without line feeds. DuckDB reads it into the columns of its source without changing a value.</summary>
 internal readonly record struct SqlEvent(ReadOnlyMemory<byte> Json);

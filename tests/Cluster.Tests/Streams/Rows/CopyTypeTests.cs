@@ -1,3 +1,4 @@
+using Cluster.Silo;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
@@ -7,6 +8,7 @@ using Cluster.Streams.Protocol;
 using Cluster.Tests.PgWire;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Npgsql;
 
 namespace Cluster.Tests.Streams.Rows;
@@ -127,6 +129,102 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
     }
 
     [LongFact]
+    public async Task Result_OfAStreamOverPostgres_AnswersAsItsSource()
+    {
+        var table = await CreateTicketsAsync();
+        await Sql.RunAsync($"CREATE STREAM {Name} INTO TABLE {table}_out KEY (id) AS "
+            + $"SELECT id, priority, took, email, price FROM follow_postgres('shop', '{table}') WHERE id > 0");
+        await Sql.BecomesAsync($"SELECT count(*) FROM {table}_out", "3");
+        await Sql.BecomesAsync($"SELECT count(*) FROM {Name}", "3");
+
+        await KeepTypesAsync(table, Name, $"stale.{Name}", $"{table}_out");
+        await Sql.RefusesAsync($"CREATE STREAM other AS SELECT max(price) AS top FROM follow_view('{Name}')", "has the type money");
+    }
+
+    [LongFact]
+    public async Task Result_OfAStreamOverACopy_AnswersAsItsSource()
+    {
+        var table = await CreateTicketsAsync();
+        await MirrorAsync(table);
+        var (create, from) = ($"CREATE STREAM {table}_rows", $"FROM follow_table('{table}')");
+        await Sql.RefusesAsync($"{create} AS SELECT max(priority) AS top {from}", $"has the type {table}_prio");
+        await Sql.RefusesAsync($"{create} AS SELECT id {from} WHERE took > '3 days'", "has the type interval");
+        await Sql.RunAsync($"CREATE TABLE {table}_costs AS SELECT price FROM {table}");
+        await Sql.RefusesAsync($"{create} INTO TABLE {table}_costs AS SELECT took AS price {from}", "is money, but");
+
+        await Sql.RunAsync($"{create} INTO TABLE {table}_out AS SELECT id, priority, took, email, price {from}");
+        await Sql.RunAsync($"CREATE STREAM {table}_counts AS SELECT price, count(*) AS n {from} GROUP BY price");
+        await Sql.BecomesAsync($"SELECT count(*) FROM {table}_out", "3");
+        await Sql.BecomesAsync($"SELECT count(*) FROM {table}_rows", "3");
+
+        await KeepTypesAsync(table, $"{table}_rows", $"{table}_out");
+        await IsRefusedAsync($"SELECT max(price) FROM {table}_counts", "money");
+        await Sql.RunAsync($"DROP STREAM {table}_rows");
+        await Sql.RunAsync($"DROP STREAM {table}_counts");
+    }
+
+    [LongFact]
+    public async Task Statement_OnSeveralSilos_KeepsTheTypesOrIsRefused()
+    {
+        var table = await CreateTicketsAsync();
+        await MirrorAsync(table);
+        var options = Silos.Silos.Select(silo => silo.Services.GetRequiredService<IOptions<ClusterSqlOptions>>().Value).ToList();
+        options.ForEach(one => one.SplitBytes = 0);
+        try
+        {
+            await Sql.RunAsync($"CREATE TABLE {table}_twice AS FROM {table}");
+            await Sql.RunAsync($"INSERT INTO {table}_twice FROM {table}");
+            await Sql.RunAsync($"CREATE TABLE {table}_kept AS FROM {table}_twice");
+            await KeepTypesAsync(table, $"{table}_kept");
+            var inserted = await Sql.ExecuteAsync(SqlQuery.FromText($"INSERT INTO {table}_kept FROM {table}_twice"), Token);
+            Assert.True(inserted.Plan!.Parts.Count > 1, inserted.Plan.Reason);
+            await KeepTypesAsync(table, $"{table}_kept");
+
+            // PostgreSQL refuses both. DuckDB would store the digits of the bytea as its bytes.
+            await Sql.RunAsync($"CREATE TABLE {table}_bytes (body BLOB)");
+            await Sql.RefusesAsync($"INSERT INTO {table}_bytes SELECT body FROM {table}_twice", "has the type bytea");
+            var mixed = $"INSERT INTO {table}_kept (price) SELECT took FROM {table}_twice";
+            await Sql.RefusesAsync(mixed, "has the type interval");
+            await using var endpoint = new ClusterEndpoint(Sql);
+            Assert.Equal("42804", (await Assert.ThrowsAsync<PostgresException>(
+                async () => await ExecuteAsync(await endpoint.ConnectAsync("postgresql"), mixed))).SqlState);
+        }
+        finally
+        {
+            options.ForEach(one => one.SplitBytes = null);
+        }
+    }
+
+    [LongFact]
+    public async Task ElementsOfAnArray_InAViewOrANewTable_KeepTheirType()
+    {
+        var table = await CreateTicketsAsync();
+        await ExecuteAsync($"ALTER TABLE {table} ADD levels {table}_prio[] DEFAULT '{{medium,high,low}}'");
+        await MirrorAsync(table);
+        await using var endpoint = new ClusterEndpoint(Sql);
+        await using var source = await OpenAsync();
+        var copy = await endpoint.ConnectAsync("postgresql");
+        string[] queries =
+            ["SELECT unnest(levels) AS level FROM #", "SELECT level FROM #, unnest(levels) level", "SELECT levels[id] FROM #"];
+        foreach (var (number, query) in queries.Index())
+        {
+            var (kind, name) = (number == 1 ? "TABLE" : "VIEW", $"{table}_{number}");
+            var create = $"CREATE {kind} {name} (level) AS {query.Replace("#", table, StringComparison.Ordinal)}";
+            await ExecuteAsync(source, create);
+            await ExecuteAsync(copy, create);
+
+            var extremes = $"SELECT min(level), max(level) FROM {name}";
+            Assert.Equal(await ClusterEndpoint.ReadAsync(source, extremes), await ClusterEndpoint.ReadAsync(copy, extremes));
+            await IsRefusedAsync(extremes, $"{table}_prio");
+            await Sql.RunAsync($"DROP {kind} {name}");
+        }
+
+        var listed = await Assert.ThrowsAsync<PostgresException>(
+            () => ExecuteAsync(copy, $"CREATE VIEW {table}_lists AS SELECT ARRAY[levels[1]] AS firsts FROM {table}"));
+        Assert.Contains($"{table}_prio[]", listed.MessageText, StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task GeneratedColumn_IsRefusedWithTheCause()
     {
         await ExecuteAsync("""
@@ -213,6 +311,23 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
     }
 
     private Task<SqlTable> AskAsync(string query) => Sql.QueryAsync(SqlQuery.FromText(query), Token);
+
+    private async Task IsRefusedAsync(string query, string type) => Assert.Contains(
+        $"has the type {type} in", (await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query))).Message, StringComparison.Ordinal);
+
+    /// <summary>Compares tables and views that have the values of the tickets with PostgreSQL's table.</summary>
+    private async Task KeepTypesAsync(string tickets, params string[] names)
+    {
+        const string Select = "SELECT max(priority), max(took), max(price), count(DISTINCT email) FROM";
+        await using var endpoint = new ClusterEndpoint(Sql);
+        await using var source = await OpenAsync();
+        var (expected, copy) = (await ClusterEndpoint.ReadAsync(source, $"{Select} {tickets}"), await endpoint.ConnectAsync("postgresql"));
+        foreach (var name in names)
+        {
+            Assert.Equal(expected, await ClusterEndpoint.ReadAsync(copy, $"{Select} {name}"));
+            await IsRefusedAsync($"SELECT max(price) FROM {name}", "money");
+        }
+    }
 
     private async Task<string> CreateTicketsAsync()
     {

@@ -30,7 +30,8 @@ internal sealed class FollowedSource(int number, SqlSource source, DatabaseTable
     [
         .. from column in source.Columns
            let read = table?.Layout?.Columns.Single(one => one.Name == column.Name)
-           select new ResultColumn(column.Name, column.Type) { SourceType = column.Type == FileColumn.Text ? read?.SourceType : null },
+           let type = column.Type == FileColumn.Text ? read?.SourceType ?? column.SourceType : null
+           select new ResultColumn(column.Name, column.Type) { SourceType = type },
         .. Generated.Select(ResultColumn.Generated),
     ];
 

@@ -38,7 +38,7 @@ internal sealed class SinkCheck(
     /// <exception cref="SqlFailedException">The sink would come to differ from the result.</exception>
     public static SqlSink Fit(SqlSink sink, ResultShape result, List<string> warnings)
     {
-        var columns = result.Columns.Select(column => new SqlField(column.Name, column.Type)).ToList();
+        var columns = result.Columns.Select(column => new SqlField(column.Name, column.Type) { SourceType = column.SourceType }).ToList();
         var keys = Array.ConvertAll(sink.Keys, key => Find(key) ?? throw new SqlFailedException(
             $"The result has no column {key} for KEY. It has {string.Join(", ", columns.Select(column => column.Name))}."));
         if (sink.ChangeColumn is { } change)
@@ -104,6 +104,9 @@ internal sealed class SinkCheck(
                 var write = await writes.BeginAsync(sink.Name, WriteMode.Append, attempt.OperationId, null, stop);
                 names.CheckAccess(write.Name, write.Location, attempt);
                 var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
+                if (sink.Columns.Select(column => MisfitOf(column, schema)).FirstOrDefault(misfit => misfit is not null) is { } refusal)
+                    throw new SqlFailedException(refusal);
+
                 attempt.Warnings.AddRange(write.Schema is null ? schema.Warnings() : []);
                 if (source.Kind == SqlSourceKind.Table && (await catalog.FindAsync(source.Name, stop))?.Location == write.Location)
                     throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
@@ -144,6 +147,11 @@ internal sealed class SinkCheck(
                 break;
         }
     }
+
+    private static string? MisfitOf(SqlField column, TableSchema table) =>
+        column.SourceType is { } type && table.Find(column.Name) is { } target
+            ? new SourceType(type).Misfit(target.Name, target.QueryType, target.SourceType)
+            : null;
 
     private void CheckFile(string path, StatementAttempt attempt)
     {

@@ -39,8 +39,9 @@ internal static class TableFields
                 $"A stream cannot write the column {column.Name} to a table as {type}. Cast it to VARCHAR, or use to_json."),
         };
 
-        RowField Text(string? declared) =>
-            new(new TableColumn(column.Name, "string") { DeclaredType = declared }, (string?[] row) => row[index]);
+        RowField Text(string? declared) => new(
+            new TableColumn(column.Name, "string") { DeclaredType = declared, SourceType = column.SourceType },
+            (string?[] row) => row[index]);
 
         RowField Parsed<T>(string type)
             where T : struct, IParsable<T> => Field(type, text => T.Parse(text, Invariant));

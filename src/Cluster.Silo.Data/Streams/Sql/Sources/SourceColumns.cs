@@ -57,14 +57,16 @@ internal sealed class SourceColumns(
     /// <summary>Returns a source with the columns of another stream's view.</summary>
     public async Task<SqlSource> FixViewAsync(SqlSource source, CancellationToken stop)
     {
-        if (await services.GetRequiredService<StreamFinder>().FindViewAsync(source.Name, stop) is null)
+        if (await services.GetRequiredService<StreamFinder>().FindViewAsync(source.Name, stop) is not { Stream.Plan: var plan })
         {
             throw new SqlFailedException(
                 $"No stream has a view {source.Name}. SHOW STREAMS lists the streams. For a table, use follow_table.");
         }
 
         var answer = await queries.RunAsync(Question($"DESCRIBE FROM {SqlText.Identifier(source.Name)}"), stop);
-        return source with { Columns = Described(answer, $"The view {source.Name} cannot be read.") };
+        var columns = Described(answer, $"The view {source.Name} cannot be read.")
+            .Select(column => column with { SourceType = plan.SourceTypes?.GetValueOrDefault(column.Name) });
+        return source with { Columns = [.. columns] };
     }
 
     private static SqlQuestion Question(string text) => new(text, new byte[sizeof(int)], "", int.MaxValue);
@@ -94,7 +96,8 @@ internal sealed class SourceColumns(
     {
         var schema = (await catalog.ReadAsync(name, null, stop)).Schema;
         var chosen = given.Length == 0 ? schema.Columns : given.Select(column => schema.Find(column.Name)).OfType<TableColumn>();
-        SqlField[] columns = [.. chosen.Select(column => new SqlField(column.Name, IsText(column) ? column.SqlType : column.QueryType))];
+        var columns = chosen
+            .Select(one => new SqlField(one.Name, IsText(one) ? one.SqlType : one.QueryType) { SourceType = one.SourceType }).ToArray();
         if (given.Length > 0 && !(await NormalizeAsync(columns, stop)).Select(one => one.Type).SequenceEqual(given.Select(one => one.Type)))
             throw new SqlFailedException($"columns must list columns of {name}, with the types of DESCRIBE {name}, and VARCHAR for JSON.");
 

@@ -84,7 +84,7 @@ internal sealed class StreamPreparation(
         CreateStream create, List<FollowedSource> sources, StatementAttempt attempt, CancellationToken stop)
     {
         var session = new PlanningSession(workers, newBinder, create.Query.Folder, stop);
-        var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only.Source, stop) : null;
+        var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only, stop) : null;
         var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
         var keyed = merged is null
             ? await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero)
@@ -119,18 +119,20 @@ internal sealed class StreamPreparation(
                 await tables.CreateAsync(sink.Name, schema, create.Options.DeletionVectors, stop);
             }
 
-            return keyed is null
+            var plan = keyed is null
                 ? await pipelines.PlanAsync(create.Name, sources[0].Source, merged!, sink, letters, create.Keep, stop)
                 : await rows.PlanAsync(create.Name, keyed, create.Query.Folder, sink, letters, create.Keep, stop);
+            var types = result.Columns.Where(one => one.SourceType is not null).ToDictionary(one => one.Name, one => one.SourceType!);
+            return plan with { SourceTypes = types.Count == 0 ? null : types };
         }
     }
 
     /// <summary>Returns null if the query's partial results cannot be merged, or if KEEP has to remove their keys.</summary>
-    private async Task<ContinuousPlan?> TryPlanMergingAsync(CreateStream create, SqlSource source, CancellationToken stop)
+    private async Task<ContinuousPlan?> TryPlanMergingAsync(CreateStream create, FollowedSource source, CancellationToken stop)
     {
         try
         {
-            IReadOnlyList<ResultColumn> given = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
+            IReadOnlyList<ResultColumn> given = source.Columns;
             var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(given), stop);
             return create.Keep is null || plan.IsAppendOnly ? plan : null;
         }
