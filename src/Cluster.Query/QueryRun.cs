@@ -124,7 +124,7 @@ internal static class QueryRun
             throw new QueryException(outdated);
 
         var copied = new CopiedColumns(database, query, uses, parameters);
-        text = copied.Check(request, text, tables, warnings);
+        text = copied.Check(request, text, tables);
 
         // The silo that split a query has checked it.
         if (!request.IsTree)

@@ -57,7 +57,6 @@ internal sealed class Scope(Scope? outer)
     private Term? Find(string? table, string name, StringComparison comparison) =>
         Visible(table).Where(column => column.Name.Equals(name, comparison)).ToList() switch
         {
-            [{ IsGenerated: true }] => throw new PgException(SqlState.UnknownColumn, SourceType.Missing(name)),
             [var only] => only,
             [] => table is not null && Visible(table).Any() ? null : outer?.Find(table, name, comparison),
             _ => throw new PgException(SqlState.AmbiguousColumn, $"Several columns are called {name}. Put the table's name before it."),

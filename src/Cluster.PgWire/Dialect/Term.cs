@@ -39,9 +39,6 @@ internal sealed record Term(string Sql, PgType? Type)
     /// <summary>For a column of a copy with one of the <see cref="CopiedTypes"/>, the expression for its stored text.</summary>
     public string? Original { get; init; }
 
-    /// <summary>Whether this is a generated column of a copy's source, of which only the name is known.</summary>
-    public bool IsGenerated => Type?.Source == SourceType.Generated;
-
     public bool IsNull => IsConstant && Text is null;
 
     public string TypeName => Type?.Name ?? "unknown";

@@ -147,9 +147,7 @@ internal sealed partial class Translator
         var table = !isQualifiedStar ? null : dots == 1 ? _reader.Name() : _reader.TableName();
         if (table is null ? _reader.Take("*") : _reader.Take(".", "*"))
         {
-            Warnings.UnionWith(_scope.Visible(table).Where(column => column.IsGenerated).Select(column => SourceType.Missing(column.Name)));
-            return _scope.Visible(table).Where(column => !column.IsGenerated).Select(_scope.Grouped).Select(Counted).ToList()
-                is [_, ..] all
+            return _scope.Visible(table).Select(_scope.Grouped).Select(Counted).ToList() is [_, ..] all
                 ? all
                 : throw new PgException(SqlState.UnknownTable, $"FROM has no table {table}.");
         }

@@ -44,9 +44,6 @@ internal sealed partial class Translator(
     /// <summary>The table or view of a DROP with CASCADE or RESTRICT, which is right only if no view uses it.</summary>
     public string? Dropped { get; private set; }
 
-    /// <summary>What the client should know of the translated statement.</summary>
-    public HashSet<string> Warnings { get; } = [];
-
     public static PgException Refusal(string what) => new(SqlState.NotSupported, $"Cluster does not support {what}. {Advice}");
 
     /// <summary>Returns null for a statement of Cluster's own, or one without expressions and types.</summary>

@@ -189,7 +189,6 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                 if (translation is null)
                     statement.Declare([]);
 
-                translator.Warnings.Where(_ => values is not null).ToList().ForEach(warn);
                 if (values is not null && translator.Dropped is { } dropped)
                     Translator.ThrowIfViewsUse(dropped, await backend.ListTablesAsync(withColumns: false, stop));
 

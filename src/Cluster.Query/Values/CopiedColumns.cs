@@ -14,7 +14,7 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
 
     /// <summary>Returns the text to run, which differs only for a <see cref="SourceType.Request"/>.</summary>
     /// <exception cref="QueryException">The query must not run.</exception>
-    public string Check(WorkerRequest request, string text, QueryTables tables, HashSet<string> warnings)
+    public string Check(WorkerRequest request, string text, QueryTables tables)
     {
         // The silo that split a query has checked it.
         IEnumerable<string> names = request.IsTree || query.Tree is null ? [] : query.Tables;
@@ -35,12 +35,12 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
             ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, Text(node, "table_name") ?? "") : null));
         var refusal = QueryTree.IsAnalysable(query.Tree!) ? check.Follow(described ?? root) : null;
         if (isRequest)
-            return WithSourceTypes(text, check, CatalogTables.Find(Text(described!["from_table"], "table_name") ?? "")?.Generated ?? []);
+            return WithSourceTypes(text, check);
 
         if (refusal is not null)
             throw new QueryException(refusal);
 
-        if ((hidesTables || !check.IsComplete) && read.Find(column => !column.IsGenerated) is { } doubtful)
+        if ((hidesTables || !check.IsComplete) && read is [var doubtful, ..])
         {
             // A fault in the query can be the cause, so its error goes first.
             CatalogTables.Create(database, query.Tables, columns: null);
@@ -56,12 +56,10 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
         else if (output is { Into: [_, ..] })
             CheckInsert(output, check.Shown);
 
-        warnings.UnionWith(read.Where(column => column.IsGenerated && uses.HasStar).Select(column => SourceType.Missing(column.Name)));
         return text;
     }
 
-    private static IEnumerable<ResultColumn>? ColumnsOf(string name) =>
-        CatalogTables.Find(name) is { } table ? table.Columns.Concat(table.Generated.Select(ResultColumn.Generated)) : null;
+    private static IEnumerable<ResultColumn>? ColumnsOf(string name) => CatalogTables.Find(name)?.Columns;
 
     private static void CheckInsert(QueryOutput output, IReadOnlyList<(string Name, SourceType? Type)> shown)
     {
@@ -76,13 +74,12 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
         }
     }
 
-    private static string WithSourceTypes(string describe, SourceTypeCheck check, string[] generated)
+    private static string WithSourceTypes(string describe, SourceTypeCheck check)
     {
         var types = check.Shown.Select(column => check.IsComplete && column.Type is { } type ? SqlText.Quoted(type.Described) : "NULL");
         return $"""
             SELECT column_name, coalesce(([{string.Join(", ", types)}]::VARCHAR[])[row_number() OVER ()], column_type) AS column_type
             FROM ({describe})
-            UNION ALL SELECT unnest({Database.List(generated)}::VARCHAR[]), {SqlText.Quoted(SourceType.Generated.Described)}
             """;
     }
 

@@ -10,9 +10,6 @@ namespace Cluster.Silo.Tables;
 /// <summary>Builds and reads the types of <see cref="TableColumn"/>. A table's schema is a struct type.</summary>
 internal static partial class TableTypes
 {
-    /// <summary>In a copy, the names of its source's generated columns as a JSON array. It is empty or missing if there are none.</summary>
-    public const string GeneratedSetting = "cluster.source.generated";
-
     /// <summary>The keys of <see cref="TableColumn.DeclaredType"/> and <see cref="TableColumn.SourceType"/> in the metadata.</summary>
     private const string Declared = "cluster.type", Source = "cluster.source.type";
 

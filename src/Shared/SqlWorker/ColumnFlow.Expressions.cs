@@ -326,8 +326,6 @@ internal sealed partial class ColumnFlow
 
             if ((column ?? result) is { } found)
             {
-                Use(found, "name it", type => type != SourceType.Generated);
-
                 // An alias that is also a table's name may mean the whole row.
                 _isIncomplete |= column is null && found.IsFromFiles && level.Columns.Exists(value => value.IsIn(names[0]));
                 found = names.Skip(qualified is null ? 1 : 2).Aggregate(found, Part);

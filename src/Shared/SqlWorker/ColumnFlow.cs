@@ -277,7 +277,7 @@ internal sealed partial class ColumnFlow(
             // ASOF also compares the order of its keys.
             var isOrder = Text(join, "ref_type") == "ASOF";
             Match(left[first], isOrder ? right[second] with { Type = "" } : right[second]);
-            Use(left[first], "compare it", type => !isOrder && type != SourceType.Generated);
+            Use(left[first], "compare it", _ => !isOrder);
             left[first] = Text(join, "join_type") is "RIGHT" or "FULL" ? Combined(left[first], right[second]) : left[first];
             right[second] = right[second] with { IsHidden = right[second].Name is not null };
         }
@@ -299,7 +299,7 @@ internal sealed partial class ColumnFlow(
         return
         [
             .. from column in columns
-               where !Names(star, "exclude_list").Exists(column.Is) && SourceTypeOf(column) != SourceType.Generated
+               where !Names(star, "exclude_list").Exists(column.Is)
                where !Items(star, "qualified_exclude_list").Exists(name => IsNamed(column, name))
                let replaced = Items(star, "replace_list").Find(entry => column.Is(Text(entry, "key")))
                let renamed = Items(star, "rename_list").Find(entry => IsNamed(column, entry["key"]!))

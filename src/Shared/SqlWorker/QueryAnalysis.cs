@@ -43,12 +43,6 @@ internal sealed record ResultColumn(string Name, string Type)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SourceType { get; init; }
 
-    [JsonIgnore]
-    public bool IsGenerated => SourceType == Protocol.SourceType.Generated.Text;
-
-    /// <summary>Stands for a generated column of a source.</summary>
-    public static ResultColumn Generated(string name) => new(name, FileColumn.Text) { SourceType = Protocol.SourceType.Generated.Text };
-
     public override string ToString() => $"{Name} {Type}";
 }
 

@@ -96,9 +96,6 @@ internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[]
 
     public const int RowBits = 40;
 
-    /// <summary>For a copy, the generated columns of its source, which it lacks.</summary>
-    public string[] Generated { get; init; } = [];
-
     /// <summary>With column mapping, the name and type of each column in the files.</summary>
     public ResultColumn[]? Stored { get; init; }
 

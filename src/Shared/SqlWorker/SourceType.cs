@@ -9,9 +9,6 @@ internal sealed record SourceType(string Text)
     /// <summary>Ends a DESCRIBE that asks for these types. The type of such a column is then <see cref="Described"/>.</summary>
     public const string Request = "\n/*cluster source types*/";
 
-    /// <summary>Stands for the type of a generated column, which PostgreSQL does not log. Only its name is known.</summary>
-    public static readonly SourceType Generated = new("GENERATED");
-
     private const string Prefix = "the text of ";
 
     /// <summary>The types whose equal values have the same text.</summary>
@@ -57,7 +54,4 @@ internal sealed record SourceType(string Text)
 
     /// <summary>Reads a type of a description; null if it is one of DuckDB's.</summary>
     public static SourceType? Parse(string type) => type.StartsWith(Prefix, StringComparison.Ordinal) ? new(type[Prefix.Length..]) : null;
-
-    public static string Missing(string column) => $"The column {column} is generated, and PostgreSQL does not log it, so it is not here. "
-        + "Compute it in the query, or in a view.";
 }

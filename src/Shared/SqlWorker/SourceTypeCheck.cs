@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>Finds the columns with a <see cref="SourceType"/> that a query would treat as their text.</summary>
-/// <param name="columnsOf">The columns of a table in FROM, and after them its generated ones; null if they are unknown.</param>
+/// <param name="columnsOf">The columns of a table in FROM; null if they are unknown.</param>
 internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>?> columnsOf)
 {
     private readonly List<FileColumn> _columns = [];
@@ -14,10 +14,9 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
     /// <inheritdoc cref="ColumnFlow.ShownTypes"/>
     public IReadOnlyList<(string Name, SourceType? Type)> Shown { get; private set; } = [];
 
-    public static string Refusal(string column, SourceType type, string verb) => type == SourceType.Generated
-        ? SourceType.Missing(column)
-        : $"The column {column} has the type {type.Name} in PostgreSQL, and only its text is here, so it is not supported to {verb}. "
-            + $"To work with that text, write {SqlText.Identifier(column)}::VARCHAR. The database postgresql supports more of its type.";
+    public static string Refusal(string column, SourceType type, string verb) =>
+        $"The column {column} has the type {type.Name} in PostgreSQL, and only its text is here, so it is not supported to {verb}. "
+        + $"To work with that text, write {SqlText.Identifier(column)}::VARCHAR. The database postgresql supports more of its type.";
 
     /// <summary>Returns why the query must not run, or null.</summary>
     public string? Follow(JsonObject query)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Tables;
 using Cluster.Sql.Protocol;
@@ -121,8 +120,5 @@ internal sealed class TableInputs(DeltaTables logs, INamedTables? streams)
     private static PinnedTable WithSourceTypes(PinnedTable pinned, TableSnapshot table) => pinned with
     {
         Columns = Array.ConvertAll(pinned.Columns, column => column with { SourceType = table.Schema.Find(column.Name)?.SourceType }),
-        Generated = table.State.Setting(TableTypes.GeneratedSetting) is { Length: > 0 } names
-            ? Array.FindAll(JsonSerializer.Deserialize<string[]>(names)!, name => table.Schema.Find(name) is null)
-            : [],
     };
 }

@@ -18,7 +18,6 @@ internal sealed partial class PlanningSession(
     QueryWorkers workers, Func<QueryBinder> newBinder, string folder, CancellationToken cancellationToken)
 {
     private readonly Dictionary<string, IReadOnlyList<ResultColumn>> _tables = [];
-    private readonly Dictionary<string, IReadOnlyList<ResultColumn>> _withGenerated = [];
     private readonly Dictionary<string, SqlTable> _answers = [];
 
     public List<string> Warnings { get; } = [];
@@ -26,8 +25,7 @@ internal sealed partial class PlanningSession(
     /// <summary>Declares a table for later planning queries, and returns a node that refers to it.</summary>
     public JsonObject Declare(string name, IReadOnlyList<ResultColumn> columns)
     {
-        _withGenerated[name] = columns;
-        _tables[name] = columns = [.. columns.Where(column => !column.IsGenerated)];
+        _tables[name] = columns;
         var table = Tree.Table(name);
         table["column_name_alias"] = new JsonArray();
         table[QueryAnalysis.Files] = JsonSerializer.SerializeToNode(new TableFiles("", [], [], columns));
@@ -79,14 +77,14 @@ internal sealed partial class PlanningSession(
     /// <summary>Describes the user's whole query with its source types, and checks it. The worker does not check a DESCRIBE.</summary>
     public async Task<IReadOnlyList<ResultColumn>> CheckAsync(JsonObject query)
     {
-        var typed = _withGenerated.Values.SelectMany(columns => columns).Where(column => column.SourceType is not null).ToList();
-        var check = new SourceTypeCheck(table => _withGenerated.GetValueOrDefault(table.Text("table_name") ?? ""));
+        var typed = _tables.Values.SelectMany(columns => columns).Where(column => column.SourceType is not null).ToList();
+        var check = new SourceTypeCheck(table => _tables.GetValueOrDefault(table.Text("table_name") ?? ""));
         if (typed.Count > 0 && check.Follow(query) is { } refusal)
             throw new TableException(refusal);
 
         var text = await TextAsync(query).ConfigureAwait(false);
         var result = Columns(await QueryAsync($"FROM ({Description(text)})").ConfigureAwait(false));
-        if (!check.IsComplete && typed.Find(column => !column.IsGenerated && MayRead(column.Name)) is { } doubtful)
+        if (!check.IsComplete && typed.Find(column => MayRead(column.Name)) is { } doubtful)
             throw new TableException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
 
         return check.IsComplete ? [.. result.Zip(check.Shown, (column, shown) => column with { SourceType = shown.Type?.Text })] : result;
@@ -127,7 +125,7 @@ internal sealed partial class PlanningSession(
         question = bound.Question;
         var described = await AskAsync(question with { Text = $"DESCRIBE {question.Text}{SourceType.Request}" }).ConfigureAwait(false);
         var types = Columns(described).ConvertAll(column => column with { SourceType = SourceType.Parse(column.Type)?.Text });
-        string[] columns = [.. types.Where(column => !column.IsGenerated).Select(column => column.Name)];
+        string[] columns = [.. types.Select(column => column.Name)];
         return await workers.UseAsync(question, StoreAsync, error => throw new TableException(error), cancellationToken)
             .ConfigureAwait(false);
 

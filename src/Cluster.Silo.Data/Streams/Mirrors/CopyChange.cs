@@ -73,9 +73,6 @@ internal sealed class CopyChange(KeyedTables keyed, QueryRunner queries, CopySte
 
         // The statements below match and move the stored text, whatever it means.
         (before, after) = (CopyHeading.WithTypes(before, []), CopyHeading.WithTypes(after, []));
-        if (!stages && heading.Generated != _table.State.Setting(TableTypes.GeneratedSetting))
-            Configure(TableTypes.GeneratedSetting, heading.Generated ?? "");
-
         await StagedFiles.ChangeAsync(run, stages, ChangeAsync, stop);
         Configure(CopyHeading.Setting, (heading with { Removes = null, Checksum = null, IsRedefined = isRedefined && stages }).Write());
         if (!stages || heading.Warning is not null)

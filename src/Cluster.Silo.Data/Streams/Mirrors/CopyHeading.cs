@@ -25,9 +25,6 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
     /// <summary>Whether the source announces each decimal that gains digits. A copy that 0.4.0 stored may have rounded instead.</summary>
     public bool FollowsDigits { get; init; }
 
-    /// <summary>The value for <see cref="TableTypes.GeneratedSetting"/>.</summary>
-    public string? Generated { get; init; }
-
     public CopyPhase Phase { get; init; }
 
     public string? Warning { get; init; }
@@ -51,7 +48,6 @@ internal sealed record CopyHeading(DatabaseColumn[] Columns, int Keys)
         new(copy.TakesChanges ? copy.Shape!.Layout : [], copy.TakesChanges ? copy.Shape!.Keys : 0)
         {
             FollowsDigits = true,
-            Generated = copy.TakesChanges && copy.Shape!.Generated.Count > 0 ? JsonSerializer.Serialize(copy.Shape.Generated.Keys) : null,
             Phase = copy.Phase,
             Warning = copy.Warning,
         };

@@ -31,7 +31,8 @@ internal sealed class LoggedColumns
     public static LoggedColumns? Find(MirroredTable copy, LoggedRelation logged, ulong lsn)
     {
         var now = copy.Shape!;
-        List<SourceShape> known = [.. copy.Past.Where(past => past.Until >= lsn).Select(past => past.Shape), copy.WholeShape];
+        var known = copy.Past.Where(past => past.Until >= lsn).Select(past => past.Shape).Append(copy.WholeShape)
+            .Select(shape => shape.WithoutGenerated).ToList();
         var generated = known.SelectMany(shape => shape.Generated).ToList();
         var columns = known.SelectMany(shape => shape.Columns).ToList();
 
@@ -73,10 +74,17 @@ internal sealed class LoggedColumns
         int Score(int[] numbers) => numbers.Count(number => number != 0) + numbers.Zip(read)
             .Count(one => columns.Exists(column => column.Number == one.First && column.Name == logged.Names[one.Second]));
 
+        int PlaceOf(SourceColumn column, int[] numbers) => column.Generation is not null
+            ? Array.FindIndex(logged.Names, name => NumbersOf(name).SequenceEqual([column.Number]))
+            : Array.IndexOf(numbers, column.Number) is >= 0 and var i ? read[i] : -1;
+
+        IEnumerable<int> NumbersOf(string name) => generated.Where(one => one.Key == name).Select(one => one.Value)
+            .Union(columns.Where(column => column.Name == name).Select(column => column.Number));
+
         LoggedColumns? Only(List<int[]> candidates, bool isGuess)
         {
             var places = candidates.ConvertAll(numbers =>
-                Array.ConvertAll(now.Columns, column => Array.IndexOf(numbers, column.Number) is >= 0 and var i ? read[i] : -1));
+                Array.ConvertAll(now.Columns, column => PlaceOf(column, numbers)));
             return places.Count > 0 && places.TrueForAll(other => other.SequenceEqual(places[0]))
                 ? new(now, logged, places[0], isGuess)
                 : null;
@@ -89,7 +97,8 @@ internal sealed class LoggedColumns
         var row = values is null ? null : new string?[count];
         for (var i = 0; i < row?.Length; i++)
         {
-            row[i] = _places[i] < 0 ? _columns[i].Default : values![_places[i]];
+            var absent = _columns[i].Generation is null ? _columns[i].Default : GeneratedValues.Missing;
+            row[i] = _places[i] < 0 ? absent : values![_places[i]];
 
             // The shortest text of a real is another number as a double.
             if (_columns[i].Type == "DOUBLE" && _places[i] >= 0 && _logged.Types[_places[i]] == TypeIds.Real)

@@ -85,7 +85,7 @@ internal sealed class Migration(
 
         return _doubts.Aggregate(next, (state, doubt) => state.Doubting(doubt.Columns, doubt.Reason));
 
-        static int CountOf(SourceShape shape) => shape.Columns.Length + shape.Generated.Count;
+        static int CountOf(SourceShape shape) => shape.WithoutGenerated.Columns.Length + shape.Generated.Count;
 
         static IEnumerable<string?> Casts(SourceShape shape) => shape.Columns.Take(shape.Keys).Select(key => key.Cast);
 
@@ -100,6 +100,9 @@ internal sealed class Migration(
     {
         if (!KeyOf(before).Select(key => key.Number).SequenceEqual(KeyOf(now).Select(key => key.Number)))
             return $"The key of {Source} was ({NamesOf(KeyOf(before))}), and is now ({NamesOf(KeyOf(now))}).";
+
+        if (Array.Find(now.Columns, column => column.Generation != before.Find(column.Number)?.Generation) is { } generated)
+            return $"The generated column {generated.Name} of {Source} is new to the copy, or its expression has changed.";
 
         return now.Columns.Join(before.Columns, next => next.Number, old => old.Number, (next, old) => Holds(next.Type, old.Type)
             ? null

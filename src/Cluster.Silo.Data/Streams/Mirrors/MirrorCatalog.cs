@@ -80,7 +80,7 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
                 next = next with { Budget = default, Ranges = null };
                 events.Set(number, isSame ? next : next with { Sources = [named!.Name], Id = 0 });
             }
-            else if (copy is { Phase: CopyPhase.Filling, Key: null })
+            else if (copy is { Phase: CopyPhase.Filling, Key: null } or { Phase: CopyPhase.Stopped, PredatesBudget: true })
             {
                 events.Set(number, copy.Waiting());
             }
@@ -132,15 +132,13 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         var stamps = await FindStampsAsync(connection, events.Tables, cancellationToken);
         foreach (var (number, copy) in events.Tables.Index().Where(one => one.Item.Phase != CopyPhase.Removed).ToList())
         {
-            // Storage format 3 kept the rows of a dropped table, which may be the last that exist.
-            var isKept = !copy.IsFound || (stamps[number] is null && copy.Problem == DescribeLoss(copy));
             if (SchemaTables.Has(Plan.Output, events.Exclusions, copy, stamps[number]))
             {
                 // A statement may also name such a table, to choose its types.
                 if (!copy.IsFound)
                     events.Set(number, copy with { IsFound = true });
             }
-            else if (!isKept)
+            else if (copy.IsFound)
             {
                 events.Drop(number);
                 _seen.Remove(copy.Name);
@@ -187,19 +185,21 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         ReplicatedTable table;
         SourceShape shape;
         SourceColumn[] leftOut;
+        var listed = Plan.Listed.FirstOrDefault(one => MirrorPlan.IsSame(one.Name, copy.Name)).Table;
         try
         {
             var whole = await ReplicatedTable.FindAsync(connection, stamp.Name, null, RowIdentity.KeyOrOldRow, stop);
             table = events.Exclusions.Apply(stamp.Source, whole);
             leftOut = SourceShape.Of(whole with { Columns = [.. whole.Columns.Except(table.Columns)] }, null, null).Columns;
-            var listed = Plan.Listed.FirstOrDefault(one => MirrorPlan.IsSame(one.Name, copy.Name)).Table;
             shape = SourceShape.Of(table.Unlogged is null ? table : throw new ClusterException(table.Unlogged), listed, copy.Shape);
             shape = PlainNumerics.Apply(shape, copy.Ranges);
             _ = CopyHeading.SchemaOf(shape.Layout, []);
         }
         catch (Exception e) when (e is ClusterException or TableException)
         {
-            events.Set(number, Unfit(copy, e is TableException ? $"{stamp.Name} cannot be copied. {e.Message}" : e.Message));
+            var unfit = Unfit(copy, e is TableException ? $"{stamp.Name} cannot be copied. {e.Message}" : e.Message);
+            var isUnwanted = listed is null && !copy.WasComplete;
+            events.Set(number, unfit with { IsExcluded = isUnwanted && e is LeftOutKeyException });
             return null;
         }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Postgres;
@@ -21,7 +20,6 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly ChangeSlot _slot;
     private readonly MirrorEvents _events;
@@ -91,22 +89,6 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
         }
     }
 
-    /// <summary>The log can have a commit before other sessions see it, and so before the catalog shows its migration.</summary>
-    private async Task WaitUntilVisibleAsync(NpgsqlConnection connection, List<LoggedChange> changes, CancellationToken cancellationToken)
-    {
-        while (changes.Count > 0)
-        {
-            var snapshot = (string)(await connection.FindAsync("SELECT pg_current_snapshot()::text", [], cancellationToken))!;
-            var ids = snapshot.Split([':', ','], StringSplitOptions.RemoveEmptyEntries).Skip(1)
-                .Select(id => (uint)ulong.Parse(id, CultureInfo.InvariantCulture)).ToList();
-            var (next, running) = (ids[0], ids.ToHashSet());
-            if (!changes.Exists(change => (int)(change.Transaction - next) >= 0 || running.Contains(change.Transaction)))
-                return;
-
-            await Task.Delay(Pause, _time, cancellationToken);
-        }
-    }
-
     private async Task ResetAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         At = new LogPosition { Time = At.Time };
@@ -166,7 +148,7 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
             var until = await FindPointAsync() ?? ulong.MaxValue;
             var changes = unread.FindAll(change => change.Lsn < until);
             unread.RemoveRange(0, changes.Count);
-            foreach (var batch in await new MirrorRows(_events, Behind).FollowAsync(connection, changes, cancellationToken))
+            foreach (var batch in await new MirrorRows(_events, Behind).FollowAsync(connection, _catalog, changes, cancellationToken))
                 yield return batch;
 
             var reached = Math.Min(log.Reached, until);
@@ -248,7 +230,7 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
         if (_gap is not null)
             return false;
 
-        await WaitUntilVisibleAsync(connection, read, cancellationToken);
+        await _slot.WaitUntilVisibleAsync(connection, read, cancellationToken);
         await _verdicts.FollowAsync(_events, cancellationToken);
         await _catalog.RefreshAsync(connection, cancellationToken);
         var version = await _publication.RefreshAsync(connection, cancellationToken);

@@ -11,6 +11,7 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
 {
     private readonly Dictionary<(int Copy, LoggedRelation Shape), LoggedColumns?> _columns = [];
     private readonly Dictionary<int, TextRows> _encoders = [];
+    private readonly Dictionary<int, Dictionary<string?[], string?[]>> _completed = [];
     private readonly List<ChangeBatch<DatabaseRow>> _batches = [];
 
     /// <summary>The keys in this batch that the incomplete snapshots have reached.</summary>
@@ -18,15 +19,19 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
 
     /// <summary>Moves the position past some changes. Returns the batches up to the last dead letter, if there is one.</summary>
     public async Task<List<ChangeBatch<DatabaseRow>>> FollowAsync(
-        NpgsqlConnection connection, List<LoggedChange> changes, CancellationToken cancellationToken)
+        NpgsqlConnection connection, MirrorCatalog catalog, List<LoggedChange> changes, CancellationToken cancellationToken)
     {
         var copies = events.Tables.Index().Where(copy => copy.Item.TakesChanges).ToList();
         var routes = copies.SelectMany(copy => copy.Item.Shape!.Leaves, ValueTuple.Create)
             .ToLookup(route => route.Item2, route => route.Item1.Index);
-        foreach (var (number, _) in copies.Where(copy => copy.Item.Phase == CopyPhase.Filling))
+        foreach (var (number, copy) in copies)
         {
             var own = changes.Where(change => !change.IsTruncation && routes[change.Relations![0]].Contains(number));
-            await FindReachedAsync(connection, number, own, cancellationToken);
+            if (catalog.Find(copy.Name).Table is { ReadsGenerated: true } table)
+                await CompleteAsync(connection, number, table, own, cancellationToken);
+
+            if (events.Tables[number].Phase == CopyPhase.Filling)
+                await FindReachedAsync(connection, number, own, cancellationToken);
         }
 
         foreach (var change in changes)
@@ -92,12 +97,33 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
 
     private static string KeyOf(string?[] row, int keys) => string.Join('\0', row[..keys]);
 
+    /// <summary>Computes the generated columns. If that fails, a snapshot reads them instead.</summary>
+    private async Task CompleteAsync(
+        NpgsqlConnection connection, int number, ReplicatedTable table, IEnumerable<LoggedChange> changes, CancellationToken stop)
+    {
+        try
+        {
+            _completed[number] = await GeneratedValues.CompleteAsync(
+                connection, table, changes, (change, row) => ColumnsOf(number, change)?.Arrange(row, table.Columns.Length), stop);
+        }
+        catch (GenerationException e)
+        {
+            events.Set(number, events.Tables[number].Outdated(e.Message));
+        }
+    }
+
+    /// <summary>Returns a logged row as the values of the copy's first columns.</summary>
+    private string?[]? Arrange(int number, LoggedChange change, string?[]? row, int count) =>
+        row is not null && _completed.GetValueOrDefault(number)?.GetValueOrDefault(row) is { } complete
+            ? complete[..count]
+            : ColumnsOf(number, change)?.Arrange(row, count);
+
     private async Task FindReachedAsync(
         NpgsqlConnection connection, int number, IEnumerable<LoggedChange> changes, CancellationToken cancellationToken)
     {
         var (copy, shape) = (events.Tables[number], events.Tables[number].Shape!);
         var keys = changes.Where(change => ColumnsOf(number, change) is { } columns && (columns.HasKey || change.IsWhole))
-            .SelectMany(change => new[] { change.Before, change.After }.Select(row => ColumnsOf(number, change)!.Arrange(row, shape.Keys)))
+            .SelectMany(change => new[] { change.Before, change.After }.Select(row => Arrange(number, change, row, shape.Keys)))
             .OfType<string?[]>().Where(key => !key.Contains(ChangeLog.Unchanged)).ToList();
         var casts = Array.ConvertAll(shape.Columns[..shape.Keys], key => key.Cast!);
         foreach (var key in keys.Count == 0 ? [] : await TableScan.UpToAsync(connection, casts, keys, copy.Key!, cancellationToken))
@@ -121,7 +147,7 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
     {
         foreach (var number in targets.Where(number => events.Tables[number].TakesChanges))
         {
-            var row = IfReached(number, ColumnsOf(number, change)?.Arrange(change.After, events.Tables[number].Shape!.Columns.Length));
+            var row = IfReached(number, Arrange(number, change, change.After, events.Tables[number].Shape!.Columns.Length));
             var isNew = (events.At.Lsn, events.At.Steps) != (past.Lsn, past.Steps);
             var letter = isNew && row is not null ? LetterOf(number, row) : null;
             if (letter is not null && PlainNumerics.TryWiden(events.Tables[number], row!) is null)
@@ -143,8 +169,8 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
         }
 
         var columns = ColumnsOf(number, change);
-        var old = columns?.Arrange(change.Before, shape.Keys == 0 ? shape.Columns.Length : shape.Keys);
-        var (before, after) = (IfReached(number, old), IfReached(number, columns?.Arrange(change.After, shape.Columns.Length)));
+        var old = Arrange(number, change, change.Before, shape.Keys == 0 ? shape.Columns.Length : shape.Keys);
+        var (before, after) = (IfReached(number, old), IfReached(number, Arrange(number, change, change.After, shape.Columns.Length)));
         var isIdentified = columns is not null && (change.IsWhole || columns.HasKey) && old?.Contains(ChangeLog.Unchanged) != true;
 
         // The log lacks a large value of a row that has moved into the part that was copied.

@@ -2,6 +2,7 @@ using System.Data;
 using System.Runtime.CompilerServices;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Silo.Streams.Mirrors.Refills;
 using Cluster.Streams;
 using Npgsql;
 
@@ -138,7 +139,7 @@ internal sealed class MirrorSnapshot : IAsyncDisposable
             yield return _events.TakeBatch($"Comparing {table.Table.Quoted} with its copy.");
             var columns = shape.Columns.Where((column, i) => i < shape.Keys || shape.Keys == 0 || doubt.Columns.Contains(column.Number));
             var value = await CopyChecksum.ComputeAsync(_connection, table.Table.Quoted, columns, cancellationToken);
-            var problem = $"{doubt.Reason} The source now has other values than the copy.";
+            var problem = $"{doubt.Reason} {CopyVerdicts.OtherValues}";
             _events.Compare(number, new([.. columns.Select(column => column.Number)], value, problem) { Id = Guid.NewGuid() });
         }
     }

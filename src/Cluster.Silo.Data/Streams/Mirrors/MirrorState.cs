@@ -66,6 +66,10 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
     /// <summary>Whether the source must not be published, or is missing.</summary>
     public bool IsUnfit { get; init; }
 
+    /// <summary>Whether a schema's table is unfit only because its key is left out. That is a choice, and needs no attention.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsExcluded { get; init; }
+
     public bool HasStoppedAtValue { get; init; }
 
     /// <summary>Whether rows were left out for their values.</summary>
@@ -107,6 +111,10 @@ internal sealed record MirroredTable(string Name, string[] Sources, CopyPhase Ph
 
     [JsonIgnore]
     public bool TakesChanges => Phase is CopyPhase.Following or CopyPhase.Filling;
+
+    /// <summary>Whether a release before 0.6.0 took the last snapshot. Each later one spends some of the budget.</summary>
+    [JsonIgnore]
+    public bool PredatesBudget => Budget == default;
 
     [JsonIgnore]
     public bool NeedsPublishing => !IsUnfit && Phase != CopyPhase.Removed;

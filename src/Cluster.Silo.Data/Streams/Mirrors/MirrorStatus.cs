@@ -63,7 +63,7 @@ internal static class MirrorStatus
         if (StateOf(plan, record, inSink) is not { Tables: var tables } mirror)
             return status;
 
-        var copies = tables.Select(copy => new TableCopy
+        var copies = tables.Where(copy => !copy.IsExcluded).Select(copy => new TableCopy
         {
             Table = copy.Name,
             Source = copy.Sources[^1],

@@ -20,6 +20,9 @@ internal sealed record SourceShape(
     public DatabaseColumn[] Layout =>
         Array.ConvertAll(Columns, one => new DatabaseColumn(one.Name, one.Type, one.Number, one.Default) { SourceType = one.SourceType });
 
+    [JsonIgnore]
+    public SourceShape WithoutGenerated => this with { Columns = Array.FindAll(Columns, column => column.Generation is null) };
+
     /// <summary>A column keeps the type that the user chose for it under an earlier name.</summary>
     /// <exception cref="ClusterException">A column cannot be read as the type that the user chose.</exception>
     public static SourceShape Of(ReplicatedTable table, DatabaseTable? listed, SourceShape? before)
@@ -34,6 +37,7 @@ internal sealed record SourceShape(
                 Cast = read.IsKey ? read.Cast : null,
                 IsPadded = TextRows.IsPadded(read.Column),
                 IsEnum = read.IsEnum,
+                Generation = read.Generation?.Id,
                 Labels = read.Labels is [] ? null : read.Labels,
             };
         });
@@ -72,6 +76,10 @@ internal sealed record SourceColumn(int Number, string Name, uint TypeId, string
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int[]? Labels { get; init; }
+
+    /// <summary>For a generated column, the ID of its expression.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Generation { get; init; }
 
     /// <summary>Delta Lake has no infinite times.</summary>
     public Func<string, string?> NewConversion() => TextRows.ConversionOf(Type, IsPadded, allowsInfinity: false);

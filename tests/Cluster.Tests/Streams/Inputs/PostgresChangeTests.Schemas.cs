@@ -25,6 +25,16 @@ public sealed partial class PostgresChangeTests
     }
 
     [LongFact]
+    public async Task StoredColumn_InTheRowType_HasItsValues()
+    {
+        await using var run = await StartAsync($"{Plain} ALTER TABLE # DROP n, ADD n int GENERATED ALWAYS AS (id + length(name)) STORED");
+
+        await RunAsync("INSERT INTO # VALUES (5, 'e'), (6, 'f'); UPDATE # SET name = 'longer'; DELETE FROM # WHERE id = 5");
+
+        await AssertEqualsTableAsync(run);
+    }
+
+    [LongFact]
     public async Task VirtualColumn_AtTheStart_IsRefused_AndTheApplicationWrites()
     {
         await RequireVersionAsync(18);

@@ -366,7 +366,6 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
     [InlineData("ALTER TABLE # REPLICA IDENTITY DEFAULT", "REPLICA IDENTITY FULL")]
     [InlineData("ALTER TABLE # DROP CONSTRAINT #_pkey", "no primary key")]
     [InlineData("ALTER TABLE # SET UNLOGGED", "SET LOGGED")]
-    [InlineData("ALTER TABLE # DROP n, ADD n int GENERATED ALWAYS AS (id) STORED", "generated column n")]
     [InlineData("CREATE TABLE #_child () INHERITS (#)", "inherits")]
     [InlineData("ALTER TABLE # RENAME TO #_base; CREATE VIEW # AS TABLE #_base", "is a view")]
     public async Task Table_ThatTheLogCannotDescribe_IsRefused(string statement, string reason)

@@ -110,12 +110,10 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
     public async Task ContinuousQuery_RefusesWhatTheTextWouldGetWrong()
     {
         var table = await CreateTicketsAsync();
-        await ExecuteAsync($"ALTER TABLE {table} ADD twice int GENERATED ALWAYS AS (2 * id) STORED");
         var (create, from) = ($"CREATE STREAM {Name} AS SELECT", $"FROM follow_postgres('shop', '{table}')");
         await Sql.RefusesAsync($"{create} max(priority) AS top {from}", $"has the type {table}_prio");
         await Sql.RefusesAsync($"{create} email, count(*) AS n {from} GROUP BY 1", "has the type citext");
         await Sql.RefusesAsync($"{create} id {from} WHERE took > '3 days'", "has the type interval");
-        await Sql.RefusesAsync($"{create} sum(twice) AS n {from}", "twice is generated");
         await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', '{table}')");
         await Sql.BecomesAsync($"SELECT count(*) FROM {table}", "3");
         await Sql.RefusesAsync($"CREATE STREAM other AS SELECT max(c.price) AS top {from} s JOIN {table} c USING (id)", "type money");
@@ -222,29 +220,6 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         var listed = await Assert.ThrowsAsync<PostgresException>(
             () => ExecuteAsync(copy, $"CREATE VIEW {table}_lists AS SELECT ARRAY[levels[1]] AS firsts FROM {table}"));
         Assert.Contains($"{table}_prio[]", listed.MessageText, StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task GeneratedColumn_IsRefusedWithTheCause()
-    {
-        await ExecuteAsync("""
-            CREATE TABLE lines (id int PRIMARY KEY, total int GENERATED ALWAYS AS (2 * id) STORED); INSERT INTO lines VALUES (1)
-            """);
-        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'lines')");
-        await Sql.BecomesAsync("FROM lines", "1");
-        await using var endpoint = new ClusterEndpoint(Sql);
-        foreach (var database in (string[])["postgresql", "cluster"])
-        {
-            var (copy, notices) = (await endpoint.ConnectAsync(database), new List<string>());
-            copy.Notice += (_, notice) => notices.Add(notice.Notice.MessageText);
-
-            // Without the refusal, the name would mean the outer query's column.
-            var failure = await Assert.ThrowsAsync<PostgresException>(() =>
-                ExecuteAsync(copy, "SELECT (SELECT count(*) FROM lines WHERE total = 2) FROM (SELECT 5 AS total) s"));
-            Assert.Contains("total is generated", failure.MessageText, StringComparison.Ordinal);
-            Assert.Equal("1", await ClusterEndpoint.ReadAsync(copy, "SELECT * FROM lines"));
-            Assert.Contains(notices, notice => notice.Contains("total is generated", StringComparison.Ordinal));
-        }
     }
 
     [LongFact]

@@ -108,10 +108,16 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
         await FollowsAsync("app_people", "(SELECT id, ssn2, push_token FROM app.people) t");
         await FollowsAsync("app_banks", "(SELECT id FROM app.banks) t");
         AssertStoresOnlyVisibleValues();
-        await StatusAsync(status => status.Copies.Any(copy => copy.Message == "It leaves out name, pw."));
+        var status = await StatusAsync(status => status.Copies.Any(copy => copy.Message == "It leaves out name, pw."));
+
+        // A table whose key is left out is listed, and is no copy that needs attention.
+        Assert.Equal(["app_banks", "app_people"], status.Copies.Select(copy => copy.Table).Order(StringComparer.Ordinal));
+        Assert.Contains(status.Warnings, warning => warning.StartsWith("The stream leaves out app.logins.", StringComparison.Ordinal));
 
         await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'app.people', include = ['pw', 'name'], exclude = ['ssn2'])");
         await FollowsAsync("app_people", "(SELECT id, pw, push_token FROM app.people) t");
+        await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'app.*', include = ['logins.token'])");
+        await FollowsAsync("app_logins", "app.logins");
     }
 
     [LongFact]

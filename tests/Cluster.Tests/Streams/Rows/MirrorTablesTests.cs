@@ -254,19 +254,6 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
     }
 
     [LongFact]
-    public async Task VirtualColumns_AreLeftOut()
-    {
-        await RequireVersionAsync(18);
-        await ExecuteAsync("CREATE TABLE film (id int PRIMARY KEY, hours int GENERATED ALWAYS AS (id / 60)); INSERT INTO film VALUES (1)");
-        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'film')");
-        await Sql.BecomesAsync("FROM film", "1");
-
-        await ExecuteAsync("ALTER TABLE film ADD days int GENERATED ALWAYS AS (id / 1440); UPDATE film SET id = 2");
-
-        await Sql.BecomesAsync("FROM film", "2");
-    }
-
-    [LongFact]
     public async Task Copy_ContinuesOnAPromotedStandby_WithoutASnapshot()
     {
         await RequireVersionAsync(17);

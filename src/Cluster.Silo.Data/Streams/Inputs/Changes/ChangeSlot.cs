@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Sockets;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams.Protocol;
@@ -60,6 +61,22 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             (builder.Host, builder.Port, builder.TargetSessionAttributes) = (host, port, null);
 
         return new(builder.ConnectionString) { WalReceiverStatusInterval = TimeSpan.FromMilliseconds(500) };
+    }
+
+    /// <summary>The log can have a commit before other sessions see it, and so before the catalog shows its migration.</summary>
+    public async Task WaitUntilVisibleAsync(NpgsqlConnection connection, List<LoggedChange> changes, CancellationToken cancellationToken)
+    {
+        while (changes.Count > 0)
+        {
+            var snapshot = (string)(await connection.FindAsync("SELECT pg_current_snapshot()::text", [], cancellationToken))!;
+            var ids = snapshot.Split([':', ','], StringSplitOptions.RemoveEmptyEntries).Skip(1)
+                .Select(id => (uint)ulong.Parse(id, CultureInfo.InvariantCulture)).ToList();
+            var (next, running) = (ids[0], ids.ToHashSet());
+            if (!changes.Exists(change => (int)(change.Transaction - next) >= 0 || running.Contains(change.Transaction)))
+                return;
+
+            await Task.Delay(Pause, time, cancellationToken);
+        }
     }
 
     /// <exception cref="ClusterException">The server or the user cannot replicate.</exception>

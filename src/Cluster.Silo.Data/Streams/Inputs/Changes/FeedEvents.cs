@@ -66,11 +66,30 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
         var batches = new List<ChangeBatch<T>>();
         foreach (var some in read.Chunk(ChangesPerStep).TakeWhile(_ => Gap is null))
         {
+            if (!await TryCompleteAsync(connection, some, cancellationToken))
+                break;
+
             var changes = some.Select(Arrange).TakeWhile(_ => Gap is null).ToList();
             Apply(changes, await ParseAsync(connection, changes, cancellationToken), batches);
         }
 
         return [.. batches, TakeBatch(Behind)];
+    }
+
+    /// <summary>Computes the generated columns, or sets <see cref="Gap"/>.</summary>
+    private async Task<bool> TryCompleteAsync(NpgsqlConnection connection, LoggedChange[] changes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var table in tables.Where(table => table.Catalog.ReadsGenerated))
+                await table.CompleteAsync(connection, changes, cancellationToken);
+        }
+        catch (GenerationException e)
+        {
+            Gap = e.Message;
+        }
+
+        return Gap is null;
     }
 
     private void Apply(List<LoggedChange> changes, Dictionary<string?[], (T? Row, string? Error)> rows, List<ChangeBatch<T>> batches)

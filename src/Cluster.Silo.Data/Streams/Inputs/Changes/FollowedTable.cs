@@ -11,6 +11,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal abstract class FollowedTable<T>(string name, IReadOnlyList<BoundMember> columns, bool needsOldRows)
 {
     private (LoggedRelation Shape, ReplicatedTable Catalog, int[]? Places, bool HasKey) _last;
+    private Dictionary<string?[], string?[]> _completed = [];
 
     public string Name => name;
 
@@ -44,31 +45,52 @@ internal abstract class FollowedTable<T>(string name, IReadOnlyList<BoundMember>
     public DeadLetter LetterOf(string?[] row, string error) =>
         TableScan.LetterOf(Catalog.Table.Quoted, [.. Catalog.Columns.Select(read => read.Column.Name)], Catalog.Keys.Length, row, error);
 
+    /// <summary>Computes the generated columns of the table's changes, for the next calls of <see cref="Arrange"/>.</summary>
+    /// <exception cref="GenerationException">That has failed.</exception>
+    public async Task CompleteAsync(NpgsqlConnection connection, IEnumerable<LoggedChange> changes, CancellationToken cancellationToken)
+    {
+        var own = changes.Where(change => change.Relations is [var relation] && Catalog.Leaves.Contains(relation));
+        _completed = await GeneratedValues.CompleteAsync(connection, Catalog, own, WithInputs, cancellationToken);
+
+        string?[]? WithInputs(LoggedChange change, string?[] values) =>
+            PlacesOf(change) is { } places ? Array.ConvertAll(places, place => place < 0 ? GeneratedValues.Missing : values[place]) : null;
+    }
+
     /// <summary>Puts the values of a logged change in the order of the catalog. Returns null if it lacks some.</summary>
     public LoggedChange? Arrange(LoggedChange change)
     {
-        if (!ReferenceEquals(change.Shape, _last.Shape) || !ReferenceEquals(Catalog, _last.Catalog))
-        {
-            var found = Array.ConvertAll(Catalog.Columns, read => Array.IndexOf(change.Shape.Names, read.Column.Name));
-            var hasKey = !needsOldRows && change.Shape.IsIdentity(found[..Catalog.Keys.Length]);
-            _last = (change.Shape, Catalog, found.Contains(-1) ? null : found, hasKey);
-        }
-
-        if (_last.Places is not { } places || !(change.IsWhole || _last.HasKey))
+        if (PlacesOf(change) is not { } places || !(change.IsWhole || _last.HasKey))
             return null;
 
-        var before = Select(change.Before, needsOldRows ? places.Length : Catalog.Keys.Length);
+        var before = Select(change.Before, needsOldRows ? Catalog.Columns.Length : Catalog.Keys.Length);
         return before?.Contains(ChangeLog.Unchanged) == true
             ? null
-            : change with { Before = before, After = Select(change.After, places.Length) };
+            : change with { Before = before, After = Select(change.After, Catalog.Columns.Length) };
 
         string?[]? Select(string?[]? values, int count)
         {
+            if (values is not null && _completed.TryGetValue(values, out var complete))
+                return complete[..count];
+
             var row = values is null ? null : new string?[count];
             for (var i = 0; i < row?.Length; i++)
                 row[i] = values![places[i]];
 
             return row;
         }
+    }
+
+    /// <summary>The log's place of each of <see cref="ReplicatedTable.WithInputs"/>, or null. Only generated ones can have -1.</summary>
+    private int[]? PlacesOf(LoggedChange change)
+    {
+        if (!ReferenceEquals(change.Shape, _last.Shape) || !ReferenceEquals(Catalog, _last.Catalog))
+        {
+            var found = Array.ConvertAll(Catalog.WithInputs, read => Array.IndexOf(change.Shape.Names, read.Column.Name));
+            var hasKey = !needsOldRows && change.Shape.IsIdentity(found[..Catalog.Keys.Length]);
+            var lacksColumn = Catalog.WithInputs.Where((read, i) => found[i] < 0 && read.Generation is null).Any();
+            _last = (change.Shape, Catalog, lacksColumn ? null : found, hasKey);
+        }
+
+        return _last.Places;
     }
 }

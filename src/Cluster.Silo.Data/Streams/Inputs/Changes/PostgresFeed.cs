@@ -125,7 +125,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
         NpgsqlConnection connection, ulong until, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await slot.EvictAsync(connection, cancellationToken);
-        var columns = Catalogs.SelectMany(table => table.Columns).Select(read => read.Column.Name).ToHashSet();
+        var columns = Catalogs.SelectMany(table => table.WithInputs).Select(read => read.Column.Name).ToHashSet();
         await using var log = new ChangeLog(slot, columns, At, events.IsAtomic, time);
 
         // The source has caught up when it has read what the log held at the start, and later what it held a second or two ago.
@@ -139,6 +139,9 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             var hasProgressToCheck = isDue || isBehind || canConfirm;
             if (changes.Count == 0 && !hasProgressToCheck)
                 continue;
+
+            if (Array.Exists(Catalogs, table => table.ReadsGenerated))
+                await slot.WaitUntilVisibleAsync(connection, changes, cancellationToken);
 
             // Check after the read: the server silently starts later if the slot has advanced, and the table may have been altered.
             if (!await CheckAsync(connection, cancellationToken))

@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>The catalog metadata of a table whose changes are read. Loading it takes no lock on the table.</summary>
+/// <summary>The catalog metadata of a table whose changes are read. Loading it locks only a table with generated columns.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="Columns">The key's columns in its order, and then the other columns of the row type.</param>
 /// <param name="Relations">The table itself, and then its partitions.</param>
@@ -81,6 +81,13 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
     /// <summary>The numbers of the generated columns, by their names.</summary>
     public Dictionary<string, int> Generated { get; init; } = [];
 
+    /// <summary>The columns that are read only to compute generated ones.</summary>
+    public ReplicatedColumn[] Inputs { get; init; } = [];
+
+    public ReplicatedColumn[] WithInputs => [.. Columns, .. Inputs];
+
+    public bool ReadsGenerated => Array.Exists(Columns, read => read.Generation is not null);
+
     public HashSet<uint> Leaves { get; } = [.. Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id)];
 
     /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
@@ -96,15 +103,15 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         var wanted = names?.Select(column => table.Column(column).Name).ToHashSet();
         var relations = await connection.QueryAsync(FindRelations, [table.Quoted], cancellationToken);
         var all = await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken);
-        var columns = all.FindAll(row => row[4] is not null || (wanted?.Contains($"{row[0]}") ?? row[3] is ""));
+        var columns = all.FindAll(row => row[4] is not null || wanted?.Contains($"{row[0]}") != false);
+        var generations = columns.Exists(IsGenerated)
+            ? await GeneratedValues.FindAsync(connection, relations.Select(row => (uint)row[0]!), cancellationToken)
+            : [];
+        var inputs = columns.Where(IsGenerated).SelectMany(row => generations[$"{row[0]}"].Inputs).ToHashSet();
 
         var found = new ReplicatedTable(
             table,
-            [
-                .. columns.Select(row => new ReplicatedColumn(
-                    table.Column($"{row[0]}"), (uint)row[1]!, (uint)row[2]!, row[4] is not null, $"{row[5]}",
-                    (int[])row[6]!, row[7] is true, (int)row[9]!)),
-            ],
+            [.. columns.Select(ColumnOf)],
             [
                 .. relations.Select(row =>
                     new ReplicatedRelation((uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true, row[7] as string)
@@ -117,13 +124,20 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             relations.Select(row => row[6]).OfType<string>().FirstOrDefault())
         {
             LastColumn = (int)relations[0][9]!,
-            Generated = all.Where(row => row[3] is "s" or "v").ToDictionary(row => $"{row[0]}", row => (int)row[9]!),
+            Generated = all.Where(IsGenerated).ToDictionary(row => $"{row[0]}", row => (int)row[9]!),
+            Inputs = [.. all.Except(columns).Where(row => inputs.Contains($"{row[0]}")).Select(ColumnOf)],
         };
         var problem = relations.Select(row => row[5] ?? (identity == RowIdentity.KeyAndOldRow ? null : row[8])).OfType<string>()
             .FirstOrDefault();
         problem ??= found.FindIdentityProblem(identity, all.Find(row => row[3] is "v")?[0] as string)
             ?? found.FindColumnProblem(connection, isGranted: columns.TrueForAll(row => row[8] is true));
         return problem is null ? found : throw new ClusterException($"The changes of {table.Quoted} cannot be read. {problem}");
+
+        static bool IsGenerated(object?[] row) => row[3] is "s" or "v";
+
+        ReplicatedColumn ColumnOf(object?[] row) => new(
+            table.Column($"{row[0]}"), (uint)row[1]!, (uint)row[2]!, row[4] is not null, $"{row[5]}", (int[])row[6]!, row[7] is true,
+            (int)row[9]!, IsGenerated(row) ? generations[$"{row[0]}"] : null);
     }
 
     public static void ThrowIfOverlapping(IEnumerable<ReplicatedTable> tables)
@@ -166,13 +180,14 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
     }
 
     public CatalogMark MarkWith(SlotState slot) => new(
-        Hash(Columns.Select(read =>
-            $"{Relations[0].Id} {read.Number}.{read.TypeId} {read.Column.Quoted} {read.Column.Type} {read.IsKey} {read.Collation}")),
+        Hash(WithInputs.Select(read =>
+            $"{Relations[0].Id} {read.Number}.{read.TypeId} {read.Column.Quoted} {read.Column.Type} {read.IsKey} {read.Collation}"
+                + read.Generation?.Id)),
         slot.Publication,
         Hash(Columns.Select(read => read.Writer)),
         Hash(Relations.Select(relation => relation.File)),
         [.. Relations.Skip(1).Select(relation => relation.Link)],
-        [.. Columns.SelectMany(read => read.Labels)]);
+        [.. WithInputs.SelectMany(read => read.Labels)]);
 
     /// <summary>Whether a partition that is not among some links may have rows that the log lacks.</summary>
     public async Task<bool> HasGainedRowsAsync(NpgsqlConnection connection, IEnumerable<string> links, CancellationToken cancellationToken)
@@ -226,8 +241,10 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 
     private string? FindColumnProblem(NpgsqlConnection connection, bool isGranted)
     {
-        if (Array.Find(Columns, read => Generated.ContainsKey(read.Column.Name)) is { } made)
-            return $"The generated column {made.Column.Name} is not logged. Compute it in the stream.";
+        // Before version 18, the log has neither the generated key of a deleted row nor, by default, the columns to compute it from.
+        var keyOnly = connection.PostgreSqlVersion.Major < 18 ? Array.Find(Relations, relation => relation.SetIdentity is not null) : null;
+        if (keyOnly is not null && Array.Find(Keys, key => key.Generation is not null) is { } made)
+            return $"Its key has the generated column {made.Column.Name}, which is not logged. Run {keyOnly.SetIdentity}.";
 
         if (!isGranted)
             return $"Run GRANT SELECT ON {Table.Quoted} TO \"{connection.UserName}\".";
@@ -249,7 +266,8 @@ internal enum RowIdentity
 
 /// <summary>A column that is read. <c>Writer</c> is the transaction that last altered it, and <c>Collation</c> a clause of SQL.</summary>
 internal sealed record ReplicatedColumn(
-    PostgresColumn Column, uint TypeId, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum, int Number)
+    PostgresColumn Column, uint TypeId, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum, int Number,
+    Generation? Generation)
 {
     /// <summary>Follows a text in SQL to make it compare as the column does.</summary>
     public string Cast => $"::{Column.Type}{Collation}";

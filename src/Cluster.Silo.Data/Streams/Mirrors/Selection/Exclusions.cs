@@ -18,6 +18,9 @@ internal sealed record SourceName(uint Id, string Schema, string Table)
         && (pattern.Column is null || column is null ? pattern.Column == column : Matches(pattern.Column, column));
 }
 
+/// <summary>A table cannot be copied without a column that is left out.</summary>
+internal sealed class LeftOutKeyException(string message) : ClusterException(message);
+
 /// <summary>Decides which tables and columns a mirror leaves out. It remembers their numbers, so that no rename brings them in.</summary>
 internal sealed partial class Exclusions(MirrorOutput output, LeftOutName[] earlier)
 {
@@ -36,18 +39,26 @@ internal sealed partial class Exclusions(MirrorOutput output, LeftOutName[] earl
     }
 
     /// <summary>Returns a table with only the columns to copy.</summary>
-    /// <exception cref="ClusterException">A column of its key is left out.</exception>
+    /// <exception cref="LeftOutKeyException">A column of its key is left out.</exception>
     public ReplicatedTable Apply(SourceName name, ReplicatedTable table)
     {
         // Another table may have taken the name since it was read.
         name = name with { Id = table.Relations[0].Id };
-        var kept = Array.FindAll(table.Columns, read => !LeavesOut(name, read.Number, read.Column));
+        var leftOut = table.Columns.Where(read => LeavesOut(name, read.Number, read.Column)).ToList();
+
+        // A generated column can reveal its inputs, even after DROP EXPRESSION.
+        var derived = (
+            from read in table.Columns
+            from input in leftOut
+            where read.Generation?.Inputs.Contains(input.Column.Name) == true
+            select new LeftOutName(name.Id, read.Number, read.Column.Name, IsGuess(name.Id, input.Number))).ToList();
+        _known.UnionWith(derived);
+        var kept = Array.FindAll(table.Columns, read => !leftOut.Contains(read) && !derived.Exists(one => one.Number == read.Number));
         if (table.Keys.Except(kept).FirstOrDefault() is not { } key)
             return table with { Columns = kept };
 
-        throw new ClusterException($"A copy of {table.Table.Quoted} needs its key {key.Column.Name}, " + (IsGuess(name.Id, key.Number)
-            ? $"whose name suggests a secret. To copy it, use include = ['{name.Table}.{key.Column.Name}'], or --include. "
-                + "To do without the table, exclude it."
+        throw new LeftOutKeyException($"A copy of {table.Table.Quoted} needs its key {key.Column.Name}, " + (IsGuess(name.Id, key.Number)
+            ? $"whose name suggests a secret. To copy it, use include = ['{name.Table}.{key.Column.Name}'], or --include."
             : "which is excluded. Exclude the whole table, or only other columns."));
     }
 

@@ -22,9 +22,6 @@ internal sealed class FollowedSource(int number, SqlSource source, DatabaseTable
 
     public ClosingWindows? Watermark { get; set; }
 
-    /// <summary>For PostgreSQL, the generated columns, which the log lacks.</summary>
-    public string[] Generated { get; init; } = [];
-
     /// <summary>The columns for <see cref="PlanningSession.Declare"/>.</summary>
     public ResultColumn[] Columns =>
     [
@@ -32,7 +29,6 @@ internal sealed class FollowedSource(int number, SqlSource source, DatabaseTable
            let read = table?.Layout?.Columns.Single(one => one.Name == column.Name)
            let type = column.Type == FileColumn.Text ? read?.SourceType ?? column.SourceType : null
            select new ResultColumn(column.Name, column.Type) { SourceType = type },
-        .. Generated.Select(ResultColumn.Generated),
     ];
 
     public HashSet<string> UsedColumns { get; } = [];

@@ -42,10 +42,10 @@ internal sealed class DatabaseColumns(SourceColumns columns, IConfiguration conf
     }
 
     /// <exception cref="ClusterException">The server, the user or the table does not allow it.</exception>
-    public async Task<FollowedSource> FindAsync(int number, SqlSource source, List<string> warnings, CancellationToken stop)
+    public async Task<FollowedSource> FindAsync(int number, SqlSource source, CancellationToken stop)
     {
         await using var connection = await OpenAsync(source.Server!, stop);
-        return await DescribeAsync(number, source, await FindTableAsync(connection, source.Name, RowIdentity.Key, stop), warnings, stop);
+        return await DescribeAsync(number, source, await FindTableAsync(connection, source.Name, RowIdentity.Key, stop), stop);
     }
 
     /// <summary>Returns a table with the types that the user chose.</summary>
@@ -55,18 +55,12 @@ internal sealed class DatabaseColumns(SourceColumns columns, IConfiguration conf
         return new(table.Quoted, [.. types.Select(type => type with { Name = table.Column(type.Name).Name })], null);
     }
 
-    public async Task<FollowedSource> DescribeAsync(
-        int number, SqlSource source, ReplicatedTable found, List<string> warnings, CancellationToken stop)
+    public async Task<FollowedSource> DescribeAsync(int number, SqlSource source, ReplicatedTable found, CancellationToken stop)
     {
         var table = await WithTypesAsync(found.Table, source, stop);
         var layout = TextTable.LayoutOf(found, table);
-        warnings.AddRange(found.Generated.Keys.Select(
-            column => $"The stream leaves out the generated column {column} of {table.Name}, which PostgreSQL does not log."));
         var fields = FieldsOf(layout.Columns);
         StreamPlanner.CheckUnique(fields.Select(column => column.Name), "source", "Rename one in PostgreSQL.");
-        return new(number, source with { Name = table.Name, Columns = fields }, table with { Layout = layout })
-        {
-            Generated = [.. found.Generated.Keys],
-        };
+        return new(number, source with { Name = table.Name, Columns = fields }, table with { Layout = layout });
     }
 }

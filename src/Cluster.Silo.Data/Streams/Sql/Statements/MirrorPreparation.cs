@@ -144,7 +144,11 @@ internal sealed class MirrorPreparation(
             var whole = await DatabaseColumns.FindTableAsync(connection, source.Name, RowIdentity.KeyOrOldRow, stop);
             var name = await SelectionOptions.NameOfAsync(connection, source.Name, stop);
             table = found.Exclusions.Apply(name, whole);
-            var secrets = whole.Columns.Except(table.Columns).Where(read => found.Exclusions.IsGuess(name.Id, read.Number));
+            var leftOut = whole.Columns.Except(table.Columns).ToList();
+            var derived = leftOut.FindAll(read => leftOut.Exists(input => read.Generation?.Inputs.Contains(input.Column.Name) == true));
+            attempt.Warnings.AddRange(derived.Select(
+                read => $"The column {name.Table}.{read.Column.Name} is left out, because it is generated from a column that is."));
+            var secrets = leftOut.Except(derived).Where(read => found.Exclusions.IsGuess(name.Id, read.Number));
             found.Secrets.AddRange(secrets.Select(read => $"{name.Table}.{read.Column.Name}"));
         }
         catch (ClusterException e) when (existing is not null)
@@ -153,7 +157,7 @@ internal sealed class MirrorPreparation(
             return await databases.WithTypesAsync(existing, source, stop);
         }
 
-        var described = (await databases.DescribeAsync(0, source, table, attempt.Warnings, stop)).Table!;
+        var described = (await databases.DescribeAsync(0, source, table, stop)).Table!;
         found.Fit.Add((copy, described.Layout!.Columns));
         return described with { Layout = null };
     }

@@ -61,7 +61,7 @@ internal sealed class StreamPreparation(
         {
             var found = given.Kind switch
             {
-                SqlSourceKind.Postgres => await databases.FindAsync(number, given, attempt.Warnings, stop),
+                SqlSourceKind.Postgres => await databases.FindAsync(number, given, stop),
                 SqlSourceKind.View => new(number, await columns.FixViewAsync(given, stop)),
                 _ => new(number, await columns.FixAsync(given, create.Query, targets, attempt, stop)),
             };
