@@ -7,7 +7,11 @@ internal sealed partial class Translator
     public static Term Stored(string table, string name, string duckType)
     {
         if (SourceType.Parse(duckType) is { } source)
-            return CopiedTypes.Read($"{table}.{SqlText.Identifier(name)}", source).Named(name);
+        {
+            return source.IsPadded
+                ? Stored(table, name, PgType.Text.DuckName)
+                : CopiedTypes.Read($"{table}.{SqlText.Identifier(name)}", source).Named(name);
+        }
 
         var column = PgColumn.Of(name, duckType);
         var value = new Term($"{table}.{SqlText.Identifier(name)}", column.Type) { Column = column }.Named(name);

@@ -40,7 +40,7 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
         if (refusal is not null)
             throw new QueryException(refusal);
 
-        if ((hidesTables || !check.IsComplete) && read is [var doubtful, ..])
+        if ((hidesTables || !check.IsComplete) && read.Find(column => column.SourceType != SourceType.Padded) is { } doubtful)
         {
             // A fault in the query can be the cause, so its error goes first.
             CatalogTables.Create(database, query.Tables, columns: null);
@@ -50,7 +50,7 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
             throw new QueryException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
         }
 
-        var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
+        var output = request.Output.Length == 0 || !check.IsComplete ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
         if (output is { Format: null, Into: [] } && check.Shown.Any(column => column.Type is not null))
             Stored = [.. check.Shown.Select(column => column.Type)];
         else if (output is { Into: [_, ..] })

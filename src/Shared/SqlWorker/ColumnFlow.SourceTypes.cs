@@ -17,6 +17,13 @@ internal sealed partial class ColumnFlow
     /// <summary>The calls for which <see cref="Match"/> or <see cref="Choice"/> decides.</summary>
     private static readonly string[] Matching = ["COMPARE_IN", "COMPARE_NOT_IN", "OPERATOR_COALESCE", "nullif"];
 
+    /// <summary>PostgreSQL matches a pattern against a <c>char(n)</c> with its padding.</summary>
+    private static readonly string[] OfPatterns =
+    [
+        "~~", "!~~", "~~*", "!~~*", "like_escape", "not_like_escape", "ilike_escape", "not_ilike_escape", "regexp_matches",
+        "regexp_full_match",
+    ];
+
     /// <summary>Functions that can only mean the text of a label or of a document.</summary>
     private static readonly string[] OfText =
     [
@@ -42,15 +49,29 @@ internal sealed partial class ColumnFlow
     /// <summary>Notes a use of a value, unless it is right for the value's type.</summary>
     private static void Use(Value value, string verb, Func<SourceType, bool> isRight)
     {
-        foreach (var column in Sourced(value).Where(column => !isRight(column.SourceType!)))
+        foreach (var column in Sourced(value).Where(column => !column.SourceType!.IsPadded && !isRight(column.SourceType)))
             column.WrongUse ??= verb;
     }
+
+    private static void UsePadding(Value value, string verb)
+    {
+        foreach (var column in Sourced(value).Where(column => column.SourceType!.IsPadded))
+            column.WrongUse ??= verb;
+    }
+
+    /// <summary>Whether the call is a LIKE whose last % takes any padding, and of whose pattern nothing else can match a space.</summary>
+    private static bool IgnoresPadding(string function, Value pattern) =>
+        function.Contains('~', StringComparison.Ordinal) && pattern.Literal is [.., '%'] text && !text.AsSpan().ContainsAny(' ', '_');
 
     private static void UseAsKey(Value key) => Use(key, "group by it", type => type.HasOneSpelling);
 
     /// <summary>Only a label has no other spelling in a literal.</summary>
-    private static void UseInComparison(Value value, Value other, bool isOrder) =>
+    private static void UseInComparison(Value value, Value other, bool isOrder)
+    {
         Use(value, "compare it", type => !isOrder && (type.IsEnum || (type.HasOneSpelling && type == SourceTypeOf(other))));
+        if (other.Literal is [.., ' '])
+            UsePadding(value, "compare it with a literal that ends in a space");
+    }
 
     private static void UseInCast(Value value, string target) => Use(value, "cast it", type => type.CanBeCastTo(target));
 
@@ -75,6 +96,16 @@ internal sealed partial class ColumnFlow
             return Sourced(value).Any() ? value : new Value(FileColumn.Text, [new Flow(Marked[^1])]);
         }
 
+        // The database postgresql writes ILIKE with lower on both sides.
+        if (ChecksSourceTypes && name == "lower" && arguments is [var cased]
+            && (cased.Literal is not null || SourceTypeOf(cased) is { IsPadded: true }))
+        {
+            return cased with { Name = "" };
+        }
+
+        if (OfPatterns.Contains(name) && arguments is [var tested, var pattern, ..] && !IgnoresPadding(name, pattern))
+            UsePadding(tested, "match it with this pattern");
+
         if (!arguments.SelectMany(Sourced).Any() || Matching.Contains(name))
             return null;
 
@@ -85,7 +116,7 @@ internal sealed partial class ColumnFlow
         }
 
         if (name.StartsWith("COMPARE_", StringComparison.Ordinal))
-            arguments.ForEach(argument => UseInComparison(argument, Other, isOrder: true));
+            arguments.ForEach(one => arguments.ForEach(other => UseInComparison(one, other, isOrder: true)));
         else if (name is not ("OPERATOR_IS_NULL" or "OPERATOR_IS_NOT_NULL" or "count" or "typeof"))
             arguments.ForEach(argument => UseInFunction(argument, name));
 

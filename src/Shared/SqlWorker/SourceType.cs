@@ -9,6 +9,9 @@ internal sealed record SourceType(string Text)
     /// <summary>Ends a DESCRIBE that asks for these types. The type of such a column is then <see cref="Described"/>.</summary>
     public const string Request = "\n/*cluster source types*/";
 
+    /// <summary>Stands for <c>char(n)</c>, which is held without its padding. It is plain text, except where the padding counts.</summary>
+    public const string Padded = "character";
+
     private const string Prefix = "the text of ";
 
     /// <summary>The types whose equal values have the same text.</summary>
@@ -30,6 +33,8 @@ internal sealed record SourceType(string Text)
 
     public bool IsEnum => Name != Text && Element is null;
 
+    public bool IsPadded => Text == Padded;
+
     public bool IsJson => Name is "json" or "jsonb";
 
     public bool IsCaseless => Name.Split('.')[^1] == "citext";
@@ -43,14 +48,17 @@ internal sealed record SourceType(string Text)
     public string Mark(string sql, string column) => $"replace({sql}, '', {SqlText.Quoted($"{column.Replace('\n', ' ')}\n{Described}")})";
 
     /// <summary>Whether DuckDB reads the text rightly. It would take the digits of a bytea for bytes, for example.</summary>
-    public bool CanBeCastTo(string type) => type == "VARCHAR" || IsJson || IsEnum || (Name, type) is ("interval", "INTERVAL");
+    public bool CanBeCastTo(string type) => type == "VARCHAR" || this is { IsJson: true } or { IsEnum: true } or { IsPadded: true }
+        || (Name, type) is ("interval", "INTERVAL");
 
     /// <summary>Returns why a table's column cannot take these values, or null. As in PostgreSQL, a column of text takes any.</summary>
-    public string? Misfit(string column, string type, string? sourceType) =>
-        (sourceType is null ? null : new SourceType(sourceType).Name) is var other && (other is null ? CanBeCastTo(type) : other == Name)
-            ? null
-            : $"The column {column} is {other ?? type}, but its value has the type {Name} in PostgreSQL. "
-                + "To store that value's text, add ::VARCHAR.";
+    public string? Misfit(string column, string type, string? sourceType)
+    {
+        var other = sourceType is null or Padded ? null : new SourceType(sourceType).Name;
+        var fits = other is null ? CanBeCastTo(type) : other == Name;
+        return fits ? null : $"The column {column} is {other ?? type}, but its value has the type {Name} in PostgreSQL. "
+            + "To store that value's text, add ::VARCHAR.";
+    }
 
     /// <summary>Reads a type of a description; null if it is one of DuckDB's.</summary>
     public static SourceType? Parse(string type) => type.StartsWith(Prefix, StringComparison.Ordinal) ? new(type[Prefix.Length..]) : null;

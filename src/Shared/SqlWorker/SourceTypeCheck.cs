@@ -16,7 +16,9 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
 
     public static string Refusal(string column, SourceType type, string verb) =>
         $"The column {column} has the type {type.Name} in PostgreSQL, and only its text is here, so it is not supported to {verb}. "
-        + $"To work with that text, write {SqlText.Identifier(column)}::VARCHAR. The database postgresql supports more of its type.";
+        + (type.IsPadded
+            ? $"That text has no padding. To work with it, write rtrim({SqlText.Identifier(column)})."
+            : $"To work with that text, write {SqlText.Identifier(column)}::VARCHAR. The database postgresql supports more of its type.");
 
     /// <summary>Returns why the query must not run, or null.</summary>
     public string? Follow(JsonObject query)

@@ -84,7 +84,7 @@ internal sealed partial class PlanningSession(
 
         var text = await TextAsync(query).ConfigureAwait(false);
         var result = Columns(await QueryAsync($"FROM ({Description(text)})").ConfigureAwait(false));
-        if (!check.IsComplete && typed.Find(column => MayRead(column.Name)) is { } doubtful)
+        if (!check.IsComplete && typed.Find(column => column.SourceType != SourceType.Padded && MayRead(column.Name)) is { } doubtful)
             throw new TableException(SourceTypeCheck.Refusal(doubtful.Name, new(doubtful.SourceType!), "use it in a query of this form"));
 
         return check.IsComplete ? [.. result.Zip(check.Shown, (column, shown) => column with { SourceType = shown.Type?.Text })] : result;

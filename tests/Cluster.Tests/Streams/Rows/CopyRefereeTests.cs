@@ -137,6 +137,40 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
     [LongestFact]
     public Task AllQueries_InDuckDbsSql_AreEqualOrRefusedByType() => CheckAsync(seed: 3, oneIn: 1, "cluster");
 
+    [LongFact]
+    public async Task PaddedText_IsEqualOrRefusedByType()
+    {
+        await ExecuteAsync("CREATE TABLE codes (id int PRIMARY KEY, code char(3)); INSERT INTO codes VALUES (1, 'ab'), (2, 'cab')");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'codes')");
+        await Sql.BecomesAsync("SELECT count(*) FROM codes", "2");
+        string[] equal =
+        [
+            "code = 'ab'", "code > 'ab'", "code LIKE 'a%'", "code ILIKE '%A%'", "rtrim(code) LIKE '%b'", "upper(code) = 'AB'",
+            "length(code) = 2", "code = (SELECT max(code) FROM codes)",
+        ];
+        string[] refused =
+        [
+            "code = 'ab  '", "code IN ('x', 'ab ')", "code >= 'ab '", "code LIKE '%b'", "code NOT LIKE 'ab_%'", "code ILIKE 'AB'",
+            "code ~ '^ab$'",
+        ];
+        await using var endpoint = new ClusterEndpoint(Sql);
+        await using var source = await OpenAsync();
+        foreach (var database in (string[])["postgresql", "cluster"])
+        {
+            var copy = await endpoint.ConnectAsync(database);
+            foreach (var condition in equal.Concat(refused))
+            {
+                var query = $"SELECT id FROM codes WHERE {condition} ORDER BY code";
+                var (expected, (rows, error)) = (await ClusterEndpoint.ReadAsync(source, query), await TryAsync(copy, query));
+                var isRefused = refused.Contains(condition) && NamesType(error ?? "", "character");
+                Assert.True(rows == expected || isRefused, $"{database}: {query} gives {rows ?? error}, not {expected}");
+            }
+        }
+
+        await Sql.RefusesAsync(
+            "CREATE STREAM other AS SELECT id FROM follow_postgres('shop', 'codes') WHERE code = 'ab '", "has the type character");
+    }
+
     private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     private static async Task<(string? Rows, string? Error)> TryAsync(NpgsqlConnection connection, string query)

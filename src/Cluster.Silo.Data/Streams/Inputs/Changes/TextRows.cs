@@ -42,8 +42,9 @@ internal sealed class TextRows(IEnumerable<Func<string, string?>> conversions)
     /// <summary>See <see cref="Cluster.Streams.DatabaseColumn.SourceType"/>. It is null if the user has chosen a type.</summary>
     public static string? SourceTypeOf(PostgresColumn column, string? chosen)
     {
-        var isText = column is { Type: "text" or "character varying" or "bpchar" or "name", Details: "" };
-        return chosen is null && !isText && TypeOf(column, null) is "VARCHAR" or "UUID" or "TIME" ? column.Type + column.Details : null;
+        var isText = column is { Type: "text" or "character varying" or "name", Details: "" };
+        var type = column is { Type: "bpchar", Details: "" } ? Cluster.Sql.Protocol.SourceType.Padded : column.Type + column.Details;
+        return chosen is null && !isText && TypeOf(column, null) is "VARCHAR" or "UUID" or "TIME" ? type : null;
     }
 
     /// <summary>Returns a function that gives the text for DuckDB, or null if the type cannot hold the value.</summary>
