@@ -161,7 +161,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         await Sql.RunAsync($"DROP STREAM {table}_counts");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Statement_OnSeveralSilos_KeepsTheTypesOrIsRefused()
     {
         var table = await CreateTicketsAsync();
