@@ -132,13 +132,15 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         var stamps = await FindStampsAsync(connection, events.Tables, cancellationToken);
         foreach (var (number, copy) in events.Tables.Index().Where(one => one.Item.Phase != CopyPhase.Removed).ToList())
         {
+            // Storage format 3 kept the rows of a dropped table, which may be the last that exist.
+            var isKept = !copy.IsFound || (stamps[number] is null && copy.Problem == DescribeLoss(copy));
             if (SchemaTables.Has(Plan.Output, events.Exclusions, copy, stamps[number]))
             {
                 // A statement may also name such a table, to choose its types.
                 if (!copy.IsFound)
                     events.Set(number, copy with { IsFound = true });
             }
-            else if (copy.IsFound)
+            else if (!isKept)
             {
                 events.Drop(number);
                 _seen.Remove(copy.Name);

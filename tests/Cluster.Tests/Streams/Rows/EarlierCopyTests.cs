@@ -14,7 +14,7 @@ namespace Cluster.Tests.Streams.Rows;
 public sealed class EarlierCopyTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
     [LongFact]
-    public async Task StoppedAtAMigration_TakesASnapshot_AndOneWithoutItsSourceIsDropped()
+    public async Task StoppedAtAMigration_TakesASnapshot_AndOneWithoutItsSourceKeepsItsRows()
     {
         await ExecuteAsync("CREATE SCHEMA former; CREATE TABLE former.rekeyed (id int PRIMARY KEY); "
             + "CREATE TABLE former.misfit (id int PRIMARY KEY)");
@@ -34,7 +34,7 @@ public sealed class EarlierCopyTests(StreamSilos silos, PostgresForStreams serve
         Assert.True(events.Tables[0] is { NeedsSnapshot: true, Problem: null });
         await catalog.RefreshAsync(connection, Token);
 
-        Assert.Equal([CopyPhase.Waiting, CopyPhase.Removed, CopyPhase.Stopped], events.Tables.Select(copy => copy.Phase));
+        Assert.Equal([CopyPhase.Waiting, CopyPhase.Waiting, CopyPhase.Stopped], events.Tables.Select(copy => copy.Phase));
 
         static MirroredTable Found(string name) =>
             new(name, [$"former.{name}"], CopyPhase.Following) { IsFound = true, WasComplete = true };
