@@ -40,6 +40,19 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
     public Task<List<int>> FindPartitionsAsync(string brokers, string topic, CancellationToken cancellationToken) => AskAsync(
         brokers, topic, (_, found) => Task.FromResult(found.Partitions.ConvertAll(partition => partition.PartitionId)), cancellationToken);
 
+    /// <summary>Asks whether any partition of a topic has a message.</summary>
+    /// <inheritdoc cref="FindPartitionsAsync"/>
+    public Task<bool> HasMessagesAsync(string brokers, string topic, CancellationToken cancellationToken) => AskAsync(
+        brokers, topic,
+        (_, found) =>
+        {
+            using var consumer = Consumer(SettingsOf(brokers), _ => { });
+            return Task.FromResult(found.Partitions
+                .Select(partition => consumer.QueryWatermarkOffsets(new TopicPartition(topic, partition.PartitionId), MetadataTimeout))
+                .Any(offsets => offsets.High > offsets.Low));
+        },
+        cancellationToken);
+
     /// <summary>Asks for the ID that tells a topic from an earlier one of its name. Brokers before Kafka 2.8 have none.</summary>
     /// <inheritdoc cref="FindPartitionsAsync"/>
     public Task<string?> FindIdAsync(string brokers, string topic) => AskAsync(

@@ -4,6 +4,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -13,7 +15,9 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 namespace Cluster.Data.Kafka;
 
 /// <summary>Produces one message per item. If another instance republishes an epoch, the duplicates have the same IDs.</summary>
-internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, KafkaClients clients) : IStreamSink<T>
+/// <remarks>A producer may lack the right to read its topic, so the silo's storage notes that a stream has written there.</remarks>
+internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, KafkaClients clients, StreamServices? services)
+    : IStreamSink<T>, IRemembersResults
 {
     /// <summary>librdkafka queues 100,000 messages at most.</summary>
     private const int BatchSize = 10_000;
@@ -33,7 +37,12 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     /// <summary>The current epoch's messages by content, so that a retry skips those already delivered.</summary>
     private readonly Dictionary<string, Outgoing> _pending = [];
 
+    /// <summary>The name of the document that notes the stream's writes. It outlasts the stream.</summary>
+    private readonly string _note =
+        $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{topic.Brokers} {topic.Topic}")), 0, 16)}.topic";
+
     private IProducer<string?, byte[]>? _producer;
+    private bool _isNoted;
     private volatile string? _failure;
     private long _published;
     private long _turns;
@@ -46,6 +55,12 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         return _published;
     }
 
+    public async Task<string?> FindEarlierResultsAsync(CancellationToken cancellationToken) =>
+        await services!.Documents(output.Stream, cancellationToken).FindAsync(_note).ConfigureAwait(false) is not null
+        && await clients.HasMessagesAsync(topic.Brokers, topic.Topic, cancellationToken).ConfigureAwait(false)
+            ? $"The topic {topic.Topic}"
+            : null;
+
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {
         if (epoch <= _published)
@@ -57,6 +72,12 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         ThrowIfRefused(messages, message => message.Size > limit
             ? $"it has {message.Size} bytes, and Cluster:Kafka:{topic.Brokers}:message_max_bytes allows {limit}"
             : null);
+
+        if (!_isNoted && messages.Count > 0 && services?.Documents(output.Stream, cancellationToken) is { } documents)
+        {
+            await documents.WriteAsync(_note, [1]).ConfigureAwait(false);
+            _isNoted = true;
+        }
 
         _failure = null;
         for (var due = messages.FindAll(message => message.Turn == 0); due.Count > 0; due = Overtaken(messages))

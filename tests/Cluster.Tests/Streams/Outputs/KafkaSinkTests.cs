@@ -86,7 +86,7 @@ public sealed class KafkaSinkTests : IDisposable
         Encoding.UTF8.GetString(read.Message.Headers.GetLastBytes("cluster-id"));
 
     private KafkaSink<Note> Sink(string topic, int format = 1, params (string, string)[] settings) =>
-        new(new KafkaOutput<Note>("kafka", topic, "Key"), new StreamOutput("notes", 0, Format: format), _kafka.Clients(settings));
+        new(new KafkaOutput<Note>("kafka", topic, "Key"), new StreamOutput("notes", 0, Format: format), _kafka.Clients(settings), null);
 
     private sealed record Note(string Key, string Text);
 }

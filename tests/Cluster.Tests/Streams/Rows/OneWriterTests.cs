@@ -62,6 +62,31 @@ public sealed class OneWriterTests(StreamSilos silos, PostgresForStreams server)
             $"{place} has results", (await Assert.ThrowsAsync<ArgumentException>(() => outputs.StartAsync(Name, Token))).Message);
     }
 
+    [LongFact]
+    public async Task SqlStream_CreatedAgain_IsRefusedUntilItsTopicIsEmpty()
+    {
+        using var folder = new TemporaryFolder();
+        using var kafka = new MockKafka(("lines", 2));
+        using var emptied = new MockKafka(("lines", 2));
+        var create = $"CREATE STREAM {Name} INTO KAFKA('again', 'lines') AS FROM follow('{folder.Write("a.log", "a\n")}')";
+        Silos.Connect("again", kafka.Address);
+        await kafka.ProduceAsync("lines", 0, "of another producer");
+        await RunOnceAsync();
+
+        await Sql.RefusesAsync(create, "The topic lines has results of an earlier stream");
+
+        Silos.Connect("again", emptied.Address);
+        await RunOnceAsync();
+        Assert.Equal((2, 1), (kafka.Read("lines").Count, emptied.Read("lines").Count));
+
+        async Task RunOnceAsync()
+        {
+            await Sql.RunAsync(create);
+            await StatusAsync(status => status.Events == 1);
+            await Sql.RunAsync($"DROP STREAM {Name}");
+        }
+    }
+
     [LongestFact]
     public async Task PushedStream_CreatedAgain_GoesOnAppending()
     {
