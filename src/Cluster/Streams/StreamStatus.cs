@@ -58,7 +58,7 @@ public sealed record StreamStatus
     [Id(5)]
     public long Events { get; init; }
 
-    /// <summary>Gets the number of events that arrived too late for all their windows.</summary>
+    /// <summary>Gets the number of events that arrived too late for all their windows, or waited too long for a joined row.</summary>
     [Id(6)]
     public long Late { get; init; }
 
@@ -74,7 +74,7 @@ public sealed record StreamStatus
     [Id(9)]
     public int Inputs { get; init; }
 
-    /// <summary>Gets how long an input has had unread events. Zero if the stream is keeping up.</summary>
+    /// <summary>Gets how long an input has had unread events, or a sink has held up an epoch. Zero if the stream keeps up.</summary>
     [Id(10)]
     public TimeSpan Lag { get; init; }
 

@@ -34,7 +34,7 @@ internal sealed class StreamMetrics(StreamFinder finder, IMeterFactory meters, T
         var meter = meters.Create("Cluster.Streams");
         Add("cluster.stream.state", null, "1 for the state that the stream is in, and 0 for the others.",
             stream => States.Select(state => stream.Measure(state == stream.State ? 1 : 0, state)));
-        Add("cluster.stream.lag", "s", "How long an input of a running stream has had unread events.",
+        Add("cluster.stream.lag", "s", "How long a running stream has had unread events, or an epoch that does not end.",
             stream => stream.Status is { State: StreamState.Running, Lag: var lag } ? [stream.Measure(lag.TotalSeconds)] : []);
         Add("cluster.stream.copies", "{copy}", "The stream's copies of PostgreSQL's tables, by state.", CopiesOf);
         Add("cluster.stream.retained_log", "By", "The log that PostgreSQL keeps for the stream's replication slot.",

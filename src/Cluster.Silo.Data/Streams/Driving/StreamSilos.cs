@@ -26,6 +26,9 @@ internal sealed class StreamSilos(
     /// <summary>For this long after a run has begun, a source may not yet have reported its backlog.</summary>
     private static readonly TimeSpan StartDuration = TimeSpan.FromSeconds(3);
 
+    /// <summary>An epoch that takes longer to end counts as lag.</summary>
+    private static readonly TimeSpan SlowEnd = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly StreamPlan _plan = stream.Plan with { StartedAt = stream.StartedAt };
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
@@ -43,6 +46,7 @@ internal sealed class StreamSilos(
     private bool _followsDatabase;
     private bool _hasShortEpochs;
     private bool _marksRows;
+    private bool _isBetweenEpochs;
     private long _runBegan;
     private long _ending;
     private long _lastProgress = services.Time.GetTimestamp();
@@ -63,6 +67,11 @@ internal sealed class StreamSilos(
     /// <inheritdoc cref="StreamLocation.HasFault"/>
     public bool HasFault => (Held ?? Record.Held) is not null || Reports.Any(report => report.HasFault)
         || (IsStuck && services.Time.GetElapsedTime(_lastProgress).Ticks > PartInput.FaultAfter);
+
+    /// <summary>How long a slow epoch has been ending. Its reports do not change while a sink or a silo hangs.</summary>
+    public TimeSpan Delay => !_isBetweenEpochs && services.Time.GetElapsedTime(_lastProgress) is var delay && delay > SlowEnd
+        ? delay
+        : TimeSpan.Zero;
 
     /// <summary>The progress of the last epoch that the sinks have. A record is stored before its results are published.</summary>
     public string? PublishedProgress { get; private set; }
@@ -228,11 +237,12 @@ internal sealed class StreamSilos(
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
         PublishedProgress = ProgressOf(Record);
         var pause = Task.Delay(ChooseInterval(), services.Time, stopping);
+        _isBetweenEpochs = true;
 
         // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
-        (_isNewRun, _ending) = (false, _lastProgress = services.Time.GetTimestamp());
+        (_isNewRun, _isBetweenEpochs, _ending) = (false, false, _lastProgress = services.Time.GetTimestamp());
     }
 
     private TimeSpan ChooseInterval()

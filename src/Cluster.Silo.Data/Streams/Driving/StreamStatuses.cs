@@ -57,6 +57,8 @@ internal static class StreamStatuses
             Views = plan.Of(PieceKind.View).Select(view => view.Name!).ToArray(),
         };
         status = MirrorStatus.Complete(status, plan, record, driver?.CopyProblems, driver?.Now);
+        var delay = record.Phase == StreamPhase.Running ? driver?.Delay : null;
+        status = delay > status.Lag ? status with { Lag = delay.Value } : status;
         var (isStopped, held) = (record.Phase == StreamPhase.Stopped, driver?.Held ?? record.Held);
         return status with { ETag = ETags.Of(startedAt.UtcTicks, plan.Revision, isStopped, held?.Id ?? status.HeldAt?.Place) };
     }

@@ -4,6 +4,7 @@ using Cluster.Testing;
 using Cluster.Tests.Sql;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Cluster.Tests.Streams.Rows;
 
@@ -55,6 +56,29 @@ public sealed class StreamMetricsTests(PostgresForStreams server) : PostgresTest
         static bool IsTroubled(Dictionary<string, double> gauges) => gauges.GetValueOrDefault(Log) >= 20_000_000
             && gauges["cluster.stream.state shop stopped"] == 1 && gauges["cluster.stream.copies shop stopped"] == 1
             && gauges.GetValueOrDefault("cluster.schedule.failed job") == 1;
+    }
+
+    [LongestFact]
+    public async Task Lag_WhileASinkHangsWithoutAnError_Grows()
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = await LocalCluster.StartAsync(options => (options.Silos, options.ConfigureSilo) = (1, Configure), Token);
+        Task ShowAsync(Func<Dictionary<string, double>, bool> isRight) =>
+            Eventually.GivesAsync(() => Task.FromResult(Read(cluster.Silos[0])), isRight);
+        await ExecuteAsync("CREATE TABLE lines (line text)");
+        var log = folder.Write("1.log", "a\n");
+        await cluster.Client.Sql.RunAsync($"CREATE STREAM hung INTO POSTGRES('shop', 'lines') AS FROM follow('{log}')");
+        await Eventually.GivesAsync(() => QueryAsync("SELECT line FROM lines"), lines => lines.Contains("a"));
+        await using var blocker = new NpgsqlConnection(As("postgres"));
+        await blocker.OpenAsync(Token);
+        await using var block = new NpgsqlCommand("BEGIN; LOCK lines IN SHARE MODE", blocker);
+        await block.ExecuteNonQueryAsync(Token);
+
+        await File.AppendAllTextAsync(log, "b\n", Token);
+
+        await ShowAsync(gauges => gauges.GetValueOrDefault("cluster.stream.lag hung") > 5);
+        await blocker.CloseAsync();
+        await ShowAsync(gauges => gauges["cluster.stream.lag hung"] == 0);
     }
 
     private void Configure(ISiloBuilder silo)
