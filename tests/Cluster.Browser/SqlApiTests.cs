@@ -123,6 +123,25 @@ public sealed class SqlApiTests(RunningCluster cluster)
         await RunAsync(new { query = "DROP STREAM summed", write = true });
     }
 
+    [LongFact]
+    public async Task View_BehindABadEvent_AnswersOnlyAsStale()
+    {
+        var file = Path.Combine(cluster.Folder, "halted.jsonl");
+        await File.WriteAllTextAsync(file, "{\"n\":1}\nbad\n", Cancel);
+        await RunAsync(new { query = $"CREATE STREAM halted AS FROM follow('{file}', columns = {{n: 'INT'}})", write = true });
+
+        var problem = await ProblemAsync("""{"query":"FROM halted"}""");
+        await Eventually.GivesAsync(
+            async () => await (await ReadStaleAsync()).Content.ReadAsStringAsync(Cancel), rows => rows == "{\"n\":1}\n");
+        var warnings = (await ReadStaleAsync()).Headers.GetValues("Sql-Warnings");
+        await RunAsync(new { query = "DROP STREAM halted", write = true });
+
+        Assert.Contains("use the name stale.halted", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Contains("halted", Assert.Single(warnings), StringComparison.Ordinal);
+
+        Task<HttpResponseMessage> ReadStaleAsync() => RunAsync(new { query = "FROM stale.halted" });
+    }
+
     [Fact]
     public async Task Format_ThatThereIsNot_IsRefused() =>
         Assert.Contains(
