@@ -13,7 +13,8 @@ namespace Cluster.Silo.Streams.Sql;
 /// <param name="Bytes">Partial rows, or JSON lines if the query has no final step.</param>
 /// <param name="Filtered">How many of the events it filtered out.</param>
 /// <param name="Time">Their highest event time, in ticks; null without windows.</param>
-internal sealed record PartialBlock(byte[] Bytes, long Filtered, long? Time);
+/// <param name="Waiting">The block of those that wait for a row of a joined table, or null.</param>
+internal sealed record PartialBlock(byte[] Bytes, long Filtered, long? Time, byte[]? Waiting);
 
 /// <summary>Runs the steps of a SQL stream. It has no state of its own, so any step can run again, on any silo.</summary>
 internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, ContinuousPlan plan, bool hasSink, ScriptWorkers workers)
@@ -27,6 +28,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
 
     private readonly KeptRows _kept = new(settings, hasSink);
+    private readonly WaitingEvents _waiting = new();
     private readonly KeyShuffle _shuffle = new(plan, workers);
     private readonly string _result = ResultLines.Select(plan.Final ?? plan.Partial, plan.Columns);
     private readonly WeakReference<Tuple<byte[], ViewRows, long>?> _lastView = new(null);
@@ -46,6 +48,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <summary>The tables that the steps join, or null to use the plan's copies.</summary>
     public CurrentTables? Joined { get; init; }
 
+    /// <summary>The query of <see cref="UnmatchedEvents"/>, or null.</summary>
+    public string? Unmatched { get; init; }
+
     /// <summary>The joined tables, if the final step reads any.</summary>
     private CurrentTables? JoinedAtEnd =>
         plan.Tables.Any(table => plan.Final?.Contains(table.Name, StringComparison.Ordinal) == true) ? Joined : null;
@@ -62,69 +67,42 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         // The events have been read, so a row that was committed before one of them was written is in the copies.
         await UpdateAsync(Joined, cancellationToken);
-        if (_named is { } named)
-        {
-            try
-            {
-                using var file = named.Cut(lines.Span, count);
-                var narrow = Script(MaxBlockBytes, plan.Partial + plan.Used);
-                narrow.View(ContinuousPlan.SourceTable, named.Select(() => narrow.Input(file.Complete()), count));
-                return await PartialAsync(narrow, count, now, cancellationToken);
-            }
-            catch (SqlFailedException e) when (e.Message.Contains(NamedColumns.Unnamed, StringComparison.Ordinal))
-            {
-                _named = null;
-            }
-        }
+        return await StepAsync(lines, count, now, MaxBlockBytes, cancellationToken);
+    }
 
-        var script = Script(MaxBlockBytes, plan.Partial + plan.Used);
-        var events = $"FROM read_json('{script.Input(lines)}', format = 'newline_delimited', records = true, hive_partitioning = false, "
-            + $"compression = 'uncompressed', columns = {source.ReadJsonColumns})";
-        Action<string, string> define = plan is { Used: null, Windows: null } ? script.View : script.Table;
-        define(ContinuousPlan.SourceTable, events);
-        return await PartialAsync(script, count, now, cancellationToken);
+    /// <inheritdoc cref="ISqlMerger.HasNewTables"/>
+    public bool HasNewTables(SqlSegment[] state)
+    {
+        var joined = Array.FindAll(state, one => one.Kind == SegmentKind.Waiting || IsJoinedResult(one));
+        if (joined.Length == 0)
+            return false;
+
+        // Reads and merges report the errors of the tables.
+        _ = Joined!.UpdateAsync(CancellationToken.None).ContinueWith(update => update.Exception, TaskScheduler.Default);
+        return Joined.Last.Stamp is { } stamp
+            && Array.Exists(joined, one => IsJoinedResult(one) ? one.Time != stamp : _waiting.IsDue(one, stamp));
+
+        bool IsJoinedResult(SqlSegment segment) => segment.Kind == SegmentKind.Published && JoinedAtEnd is not null;
     }
 
     /// <exception cref="ClusterException">A step failed, or the state is too large.</exception>
     public async Task<MergedEpoch> MergeAsync(SqlEpoch epoch, CancellationToken cancellationToken)
     {
-        if (plan.Final is null)
-            return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
-
-        try
+        var state = epoch.State.ToLookup(segment => segment.Kind == SegmentKind.Waiting);
+        var blocks = epoch.Blocks.ToLookup(WaitingEvents.IsBlock);
+        List<SqlSegment> waiting = [.. state[true], .. blocks[true].Select(WaitingEvents.SegmentOf)];
+        List<byte[]> matched = [];
+        var maySend = epoch.Shuffle is not { } shuffle || shuffle.Senders.Contains(shuffle.Exchange.Index);
+        if (waiting.Count > 0 && maySend && await TryUpdateAsync(cancellationToken) is { } stamp)
         {
-            var mayEmit = plan.Windows is null ? hasSink : epoch.Watermark != epoch.Closed;
-            await UpdateAsync(mayEmit ? JoinedAtEnd : null, cancellationToken);
-        }
-        catch (ClusterException) when (plan.Windows is null && Joined!.Last.Stamp is not null)
-        {
-            // Failed epochs would end the stream. Its reads report the error, and a later epoch corrects the sink.
+            (waiting, matched) = await _waiting.RetryAsync(
+                waiting, stamp, events => StepAsync(events.Bytes, (int)events.Rows, epoch.Now, MaxMergedBytes, cancellationToken));
         }
 
-        if (epoch.Shuffle is not { } shuffle)
-            return await MergeOwnAsync(epoch, cancellationToken);
-
-        var moving = shuffle.MovesState ? PartialsOf(epoch.State) : [];
-        var own = await _shuffle.RunAsync(
-            shuffle, moving.Concat(epoch.Blocks.Select(block => new SqlSegment(SegmentKind.Block, block))), cancellationToken);
-        var state = Array.FindAll(epoch.State, segment => !moving.Contains(segment));
-        if (own.Contains(SegmentKind.Partial))
-        {
-            var script = Script(MaxMergedBytes, "");
-            Define(script, Parts, own[SegmentKind.Partial]);
-            state = [.. await CombineAsync(script, cancellationToken), .. state];
-        }
-
-        var merged = await MergeOwnAsync(epoch with { State = state, Blocks = [.. own[SegmentKind.Block]] }, cancellationToken);
-        if (!hasSink || plan.Windows is not null || HasPublishedAtHome)
-            return merged;
-
-        // A row that leaves one silo's result and enters another's has not changed.
-        byte[][] changes = [ResultLines.Write(merged.Removed), ResultLines.Write(merged.Added)];
-        var all = (await shuffle.Exchange.GatherAsync(changes, cancellationToken)).Chunk(changes.Length).ToList();
-        var (removed, added) = ResultLines.Difference(
-            ResultLines.Join(all.Select(silo => silo[0])), ResultLines.Join(all.Select(silo => silo[1])));
-        return merged with { Removed = removed, Added = added };
+        var merged = await MergeRowsAsync(
+            epoch with { State = [.. state[false]], Blocks = [.. matched, .. blocks[false]] }, cancellationToken);
+        var (kept, late) = _waiting.Limit(waiting);
+        return merged with { State = [.. merged.State, .. kept], Late = merged.Late + late };
     }
 
     /// <summary>A silo's rows of the view. If they have no columns, they are a share for <see cref="FinishViewAsync"/>.</summary>
@@ -194,8 +172,92 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return count;
     }
 
+    /// <summary>Returns the stamp of the current tables, or null while they cannot be read.</summary>
+    private async Task<long?> TryUpdateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await Joined!.UpdateAsync(cancellationToken)).Stamp;
+        }
+        catch (ClusterException)
+        {
+            // Failed epochs would end the stream. The next event that is read reports the error.
+            return null;
+        }
+    }
+
+    private async Task<PartialBlock> StepAsync(
+        ReadOnlyMemory<byte> lines, int count, long now, long maxBytes, CancellationToken cancellationToken)
+    {
+        // The script may get newer tables, which only causes another attempt for the events without a match.
+        var stamp = Joined?.Last.Stamp ?? 0;
+        if (_named is { } named)
+        {
+            try
+            {
+                using var file = named.Cut(lines.Span, count);
+                var narrow = Script(maxBytes, plan.Partial + plan.Used);
+                narrow.View(ContinuousPlan.SourceTable, named.Select(() => narrow.Input(file.Complete()), count));
+                return await PartialAsync(narrow, lines, stamp, count, now, cancellationToken);
+            }
+            catch (SqlFailedException e) when (e.Message.Contains(NamedColumns.Unnamed, StringComparison.Ordinal))
+            {
+                _named = null;
+            }
+        }
+
+        var script = Script(maxBytes, plan.Partial + plan.Used);
+        var events = $"FROM read_json('{script.Input(lines)}', format = 'newline_delimited', records = true, hive_partitioning = false, "
+            + $"compression = 'uncompressed', columns = {source.ReadJsonColumns})";
+        Action<string, string> define = (plan.Used, plan.Windows, Unmatched) is (null, null, null) ? script.View : script.Table;
+        define(ContinuousPlan.SourceTable, events);
+        return await PartialAsync(script, lines, stamp, count, now, cancellationToken);
+    }
+
+    private async Task<MergedEpoch> MergeRowsAsync(SqlEpoch epoch, CancellationToken cancellationToken)
+    {
+        if (plan.Final is null)
+            return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
+
+        try
+        {
+            var mayEmit = plan.Windows is null ? hasSink : epoch.Watermark != epoch.Closed;
+            await UpdateAsync(mayEmit ? JoinedAtEnd : null, cancellationToken);
+        }
+        catch (ClusterException) when (plan.Windows is null && Joined!.Last.Stamp is not null)
+        {
+            // Failed epochs would end the stream. Its reads report the error, and a later epoch corrects the sink.
+        }
+
+        if (epoch.Shuffle is not { } shuffle)
+            return await MergeOwnAsync(epoch, cancellationToken);
+
+        var moving = shuffle.MovesState ? PartialsOf(epoch.State) : [];
+        var own = await _shuffle.RunAsync(
+            shuffle, moving.Concat(epoch.Blocks.Select(block => new SqlSegment(SegmentKind.Block, block))), cancellationToken);
+        var state = Array.FindAll(epoch.State, segment => !moving.Contains(segment));
+        if (own.Contains(SegmentKind.Partial))
+        {
+            var script = Script(MaxMergedBytes, "");
+            Define(script, Parts, own[SegmentKind.Partial]);
+            state = [.. await CombineAsync(script, cancellationToken), .. state];
+        }
+
+        var merged = await MergeOwnAsync(epoch with { State = state, Blocks = [.. own[SegmentKind.Block]] }, cancellationToken);
+        if (!hasSink || plan.Windows is not null || HasPublishedAtHome)
+            return merged;
+
+        // A row that leaves one silo's result and enters another's has not changed.
+        byte[][] changes = [ResultLines.Write(merged.Removed), ResultLines.Write(merged.Added)];
+        var all = (await shuffle.Exchange.GatherAsync(changes, cancellationToken)).Chunk(changes.Length).ToList();
+        var (removed, added) = ResultLines.Difference(
+            ResultLines.Join(all.Select(silo => silo[0])), ResultLines.Join(all.Select(silo => silo[1])));
+        return merged with { Removed = removed, Added = added };
+    }
+
     /// <summary>Completes and runs a script that has defined the source's rows.</summary>
-    private async Task<PartialBlock> PartialAsync(SqlScript script, int count, long now, CancellationToken cancellationToken)
+    private async Task<PartialBlock> PartialAsync(
+        SqlScript script, ReadOnlyMemory<byte> lines, long stamp, int count, long now, CancellationToken cancellationToken)
     {
         var time = plan.Windows is null ? null : script.Number(Invariant($"""
             SELECT max(CASE WHEN t IS NULL THEN error('The event has no time')
@@ -204,8 +266,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             """));
         var used = plan.Used is null ? null : script.Number(plan.Used);
         var rows = plan.Final is null ? script.Lines(_result) : script.Rows(plan.Partial);
+        var unmatched = Unmatched is null ? null : script.Lines(Unmatched);
         await workers.RunAsync(script, cancellationToken);
-        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null);
+        var waiting = unmatched is null ? null : WaitingEvents.BlockOf(lines.Span, unmatched.Bytes, stamp);
+        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null, waiting);
     }
 
     /// <summary>Merges the blocks of the silo's own keys.</summary>

@@ -43,6 +43,9 @@ internal static partial class ResultLines
     public static string Describe(IEnumerable<ResultColumn> columns) =>
         $"{{{string.Join(", ", columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}";
 
+    /// <summary>Whether a value of a plain type is exactly the same after it was in such a line.</summary>
+    public static bool Preserves(string type) => type is "FLOAT" or "DOUBLE" || KeyShuffle.HasOneText().IsMatch(type);
+
     /// <summary>Converts an expression of a column's type to what such a line has for it.</summary>
     public static string ValueOf(ResultColumn column, string expression)
     {

@@ -72,6 +72,9 @@ internal sealed partial class SqlPartInput(
         foreach (var block in _blocks)
         {
             flow.BranchesOf(node).Take(new SqlEvent(block.Bytes));
+            if (block.Waiting is { } waiting)
+                flow.BranchesOf(node).Take(new SqlEvent(waiting));
+
             flow.Outcomes.Add(new EventCounts { Filtered = block.Filtered });
             if (block.Time is { } latest)
                 Clocks.Advance(Clocks.Own[0], latest - flow.Code.Timelines.SettingsOf(Clocks.Own[0]).Lateness);

@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Sql.Rows;
+using Cluster.Sql.Protocol;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -12,7 +14,9 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql;
 
 /// <summary>Turns a planned query into an ordinary stream, and runs its steps for the stream engine.</summary>
-internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers, RowPipelines keyed, StreamPlanner planner) : ISqlMerger
+internal sealed class SqlPipelines(
+    StreamServices services, ScriptWorkers workers, RowPipelines keyed, StreamPlanner planner, QueryWorkers planning,
+    Func<QueryBinder> newBinder) : ISqlMerger
 {
     private readonly ConditionalWeakTable<StreamCode, ContinuousQuery> _queries = [];
 
@@ -63,6 +67,8 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
     public bool CanSpread(SqlSettings settings) =>
         KeyShuffle.HashOf(JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!) is not null;
 
+    public bool HasNewTables(StreamCode code, SqlSegment[] state) => _queries.TryGetValue(code, out var query) && query.HasNewTables(state);
+
     public async Task<MergedEpoch> MergeAsync(StreamCode code, SqlEpoch epoch, CancellationToken cancellationToken) =>
         await (await QueryOfAsync(code, cancellationToken)).MergeAsync(epoch, cancellationToken);
 
@@ -88,8 +94,12 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
                 $"The storage no longer has a table that the stream {settings.Stream} joins. Drop the stream and create it again."),
         }));
         var hasSink = code.Outputs.Any(output => !output.TakesDeadLetters);
-        return _queries.GetOrAdd(code, new ContinuousQuery(settings, (SqlSource)code.Sources[0].Source, plan, hasSink, workers)
+        var source = (SqlSource)code.Sources[0].Source;
+        return _queries.GetOrAdd(code, new ContinuousQuery(settings, source, plan, hasSink, workers)
         {
+            Unmatched = await UnmatchedEvents.PlanAsync(
+                plan, [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))],
+                new PlanningSession(planning, newBinder, plan.Folder, cancellationToken)),
             Joined = planner.Follow(tables, plan.Folder),
         });
     }

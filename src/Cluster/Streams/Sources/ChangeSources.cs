@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cluster.Streams;
 
 /// <summary>
@@ -14,7 +16,12 @@ public sealed record PostgresChanges<T>(string Database, string Table) : StreamS
 /// </summary>
 /// <typeparam name="T">The view's row type, or a type with a subset of its properties.</typeparam>
 /// <param name="Name">The view's name.</param>
-public sealed record ViewChanges<T>(string Name) : StreamSource<RowChange<T>>;
+public sealed record ViewChanges<T>(string Name) : StreamSource<RowChange<T>>
+{
+    /// <summary>For a SQL stream, a query over its joined tables whose rows it follows instead of a view's.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Query { get; init; }
+}
 
 /// <summary>
 /// The current rows of a PostgreSQL table. An update, a delete or a truncation retracts the old rows from the groups, joins, views and

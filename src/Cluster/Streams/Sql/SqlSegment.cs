@@ -23,6 +23,9 @@ internal enum SegmentKind : byte
 
     /// <summary>Rows on their way to another silo. They are never stored.</summary>
     Block,
+
+    /// <summary>Events that had no match in a joined table, in JSON lines. The time identifies the joined tables.</summary>
+    Waiting,
 }
 
 /// <summary>An immutable part of a SQL stream's state.</summary>

@@ -10,6 +10,9 @@ internal interface ISqlMerger
     /// <summary>Whether the query allows its state to be divided by key.</summary>
     bool CanSpread(SqlSettings settings);
 
+    /// <summary>Whether the joined tables are known to have changed since a state met them. Starts the next check of them.</summary>
+    bool HasNewTables(StreamCode code, SqlSegment[] state);
+
     Task<MergedEpoch> MergeAsync(StreamCode code, SqlEpoch epoch, CancellationToken cancellationToken);
 }
 
@@ -58,6 +61,8 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     public HashSet<int> Senders { get; } = [];
 
+    private ISqlMerger Merger => _flow.Run.Services!.GetRequiredService<ISqlMerger>();
+
     private bool IsSpread => _state.Contains(SqlSegment.Spread);
 
     private long PartialBytes => _state.Where(segment => segment.Kind == SegmentKind.Partial).Sum(segment => (long)segment.Bytes.Length);
@@ -104,7 +109,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
         var (run, share) = (flow.Run, flow.Run.Share);
         (run.Sql, Exchange) = (this, new SqlExchange(share.Index, share.Silos.Length, share.Owners[SqlNode.Group], run.Wake));
         (_flow, _isHome, _closed) = (flow, Exchange.Home == share.Index, share.Watermarks.Of(flow.Code.StateSlots[0]));
-        _canSpread = share.Silos.Length > 1 && run.Services!.GetRequiredService<ISqlMerger>().CanSpread(node.Settings);
+        _canSpread = share.Silos.Length > 1 && Merger.CanSpread(node.Settings);
         if (IsSpread && !_canSpread)
             throw PlanCannotSpread(node.Settings.Stream);
     }
@@ -117,7 +122,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
 
     public bool EndReading()
     {
-        var asks = _firstShuffle is null ? NeedsFirstShuffle() : _hasBlocks;
+        var asks = _firstShuffle is null ? NeedsFirstShuffle() : _hasBlocks || Merger.HasNewTables(_flow.Code, _state);
         _hasBlocks = false;
         return asks;
 
@@ -179,7 +184,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch),
     private Task<MergedEpoch> MergeAsync(SqlEpoch ended)
     {
         var run = _flow.Run;
-        var merging = Task.Run(() => run.Services!.GetRequiredService<ISqlMerger>().MergeAsync(_flow.Code, ended, run.Stopping));
+        var merging = Task.Run(() => Merger.MergeAsync(_flow.Code, ended, run.Stopping));
         _ = merging.ContinueWith(_ => run.Wake(), TaskScheduler.Default);
         return merging;
     }

@@ -9,6 +9,21 @@ namespace Cluster.Tests.Streams.Rows;
 public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
     [LongestFact]
+    public async Task Join_WithATable_FollowsBothSides()
+    {
+        await ExecuteAsync("CREATE TABLE stock (id int PRIMARY KEY, depot int); INSERT INTO stock VALUES (1, 1), (2, 2)");
+        await Sql.RunAsync("CREATE TABLE depots AS SELECT 1 AS depot, 'north' AS site");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT id, site FROM follow_postgres('shop', 'stock') JOIN depots USING (depot)");
+        await Sql.BecomesAsync($"FROM {Name}", "1,north");
+
+        await Sql.RunAsync("UPDATE depots SET depot = 2");
+        await Sql.BecomesAsync($"FROM {Name}", "2,north");
+        await ExecuteAsync("UPDATE stock SET depot = 3 - depot");
+
+        await Sql.BecomesAsync($"FROM {Name}", "1,north");
+    }
+
+    [LongestFact]
     public Task RandomQueries_UnderRandomTransactions_EqualPostgresAtACommit() => CheckSeedAsync(1);
 
     [LongestFact]

@@ -40,6 +40,104 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
     }
 
     [LongFact]
+    public async Task Event_BeforeItsRow_IsJoinedOnce_AlsoAfterAStop()
+    {
+        var (log, output) = (_folder.Write("1.log", "a\nb\nc\nb\n"), _folder.File("out.csv"));
+        await Sql.RunAsync("CREATE TABLE towns AS SELECT 'a' AS line, 'north' AS region");
+        await Sql.RunAsync($"CREATE STREAM early INTO '{output}' AS SELECT region FROM follow('{log}') JOIN towns USING (line)");
+        await Sql.BecomesAsync("FROM early", "north");
+
+        await Sql.RunAsync("INSERT INTO towns VALUES ('b', 'south')");
+        await Sql.BecomesAsync("FROM early", "north; south; south");
+        await Sql.RunAsync("ALTER STREAM early STOP");
+        await Sql.RunAsync("INSERT INTO towns VALUES ('c', 'west')");
+        await Sql.RunAsync("ALTER STREAM early START");
+        await Sql.BecomesAsync("FROM early", "north; south; south; west");
+        await Sql.RunAsync("DROP STREAM early");
+
+        Assert.Equal(["region", "north", "south", "south", "west"], await File.ReadAllLinesAsync(output, Token));
+    }
+
+    [LongestFact]
+    public async Task Joins_OfEachForm_EqualTheirQueries_AsTheTableGrows()
+    {
+        string[] queries =
+        [
+            "SELECT region, sum(n) FROM EVENTS JOIN (SELECT k, region FROM zones) USING (k) GROUP BY region",
+            "SELECT z.*, e.* EXCLUDE (k, t) FROM zones z JOIN EVENTS e ON z.k = e.k WHERE n > 1 AND region <> 'z3'",
+            "SELECT region, count(DISTINCT n) FROM EVENTS e, zones z WHERE e.k = z.k AND n < 7 GROUP BY ROLLUP (region)",
+            "SELECT n FROM EVENTS SEMI JOIN zones USING (k) ORDER BY n DESC LIMIT 3",
+            "WITH a(x, y, u, w) AS (SELECT *, n * 2 FROM EVENTS WHERE n <> 4), b AS (FROM a JOIN zones ON k = x) "
+                + "SELECT w, o.region FROM b JOIN zones o ON o.k = b.k + 1",
+            "SELECT approx_count_distinct(n), max(r) FROM EVENTS JOIN zones USING (k) JOIN unnest([1, 2]) u(r) ON true",
+            "SELECT region, n FROM EVENTS JOIN zones USING (k) QUALIFY row_number() OVER (PARTITION BY region ORDER BY n) = 1",
+            "SELECT window_start, region, count(*) FROM MINUTES JOIN zones USING (k) GROUP BY ALL",
+        ];
+        var file = _folder.Write("1.csv", $"k,n,t\n{string.Concat(Enumerable.Range(0, 12).Select(n => $"{n % 4},{n},2024-01-01\n"))}");
+        await Sql.RunAsync("CREATE TABLE zones AS SELECT range AS k, 'z' || range AS region FROM range(2)");
+        foreach (var (i, query) in queries.Index())
+        {
+            var text = query.Replace("MINUTES", "tumble(EVENTS, t, INTERVAL 1 MINUTE, lateness => INTERVAL 1 SECOND)");
+            await Sql.RunAsync($"CREATE STREAM form{i} AS {text.Replace("EVENTS", $"follow('{file}')")}");
+        }
+
+        foreach (var key in (int[])[2, 3])
+        {
+            await EqualAsync();
+            await Sql.RunAsync($"INSERT INTO zones VALUES ({key}, 'z{key}')");
+        }
+
+        await EqualAsync();
+        await Assert.AllAsync(queries.Index(), query => Sql.RunAsync($"DROP STREAM form{query.Index}"));
+
+        async Task EqualAsync()
+        {
+            foreach (var (i, query) in queries.Index())
+            {
+                var text = query.Replace("MINUTES", "(SELECT *, t::TIMESTAMP AS window_start FROM EVENTS)");
+                await Sql.BecomesAsync($"FROM form{i}", await Sql.TextAsync(text.Replace("EVENTS", $"read_csv('{file}')")));
+            }
+        }
+    }
+
+    [LongestFact]
+    public async Task SpreadState_AfterAChangeOfItsTables_IsCorrectedWithoutAnEvent()
+    {
+        var file = _folder.Write("1.csv", $"k,n\n{string.Concat(Enumerable.Range(0, 200_000).Select(n => $"{n % 2},{n}\n"))}");
+        var top = $"SELECT md5(n::TEXT) AS h, max(n) AS n FROM follow('{file}') JOIN kinds USING (k) GROUP BY 1 ORDER BY 2 DESC LIMIT 1";
+        await Sql.RunAsync("CREATE TABLE kinds AS SELECT 0 AS k");
+        await Sql.RunAsync("CREATE TABLE titles AS SELECT 'old' AS title");
+        await Sql.RunAsync("CREATE TABLE tops (n BIGINT, title VARCHAR, op INTEGER)");
+        await Sql.RunAsync($"CREATE STREAM widest INTO TABLE tops CHANGES AS op AS SELECT n, title FROM ({top}) JOIN titles ON true");
+        await SinkHasAsync("199998,old");
+
+        await Sql.RunAsync("UPDATE titles SET title = 'new'");
+        await SinkHasAsync("199998,new");
+        await Sql.RunAsync("INSERT INTO kinds VALUES (1)");
+        await SinkHasAsync("199999,new");
+
+        await Sql.RunAsync("DROP STREAM widest");
+
+        Task SinkHasAsync(string row) => Sql.BecomesAsync("SELECT n, title FROM tops GROUP BY ALL HAVING sum(op) > 0", row);
+    }
+
+    [LongestFact]
+    public async Task Events_WithoutAMatch_BeyondTheLimit_AreCountedAsLate()
+    {
+        var log = _folder.Write("1.log", string.Concat(Enumerable.Repeat($"{new string('x', 1000)}\n", 20_000)));
+        await Sql.RunAsync("CREATE TABLE watched AS SELECT 'a' AS line");
+        await Sql.RunAsync($"CREATE STREAM watching AS SELECT count(*) FROM follow('{log}') JOIN watched USING (line)");
+        var status = await Eventually.GivesAsync(
+            () => cluster.Client.Streams.Get("watching").GetStatusAsync(Token), status => status.Events == 20_000);
+
+        await Sql.RunAsync("INSERT INTO watched VALUES (repeat('x', 1000))");
+
+        Assert.InRange(status.Late, 1, 19_999);
+        await Sql.BecomesAsync("FROM watching", $"{20_000 - status.Late}");
+        await Sql.RunAsync("DROP STREAM watching");
+    }
+
+    [LongFact]
     public async Task File_ThatIsJoinedThroughAView_IsFollowedBeforeAndAfterOtherSteps()
     {
         var (left, right) = (_folder.Write("l.log", "a\n"), _folder.Write("r.log", "a\nb\n"));
@@ -60,14 +158,39 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
     }
 
     [LongFact]
-    public async Task Table_JoinedWithRowsThatAreKept_BlocksTheStreamWhileItDiffers()
+    public async Task Table_JoinedWithRowsThatAreKept_IsFollowed()
+    {
+        var log = _folder.Write("1.log", "a\nbb\n");
+        await Sql.RunAsync("CREATE TABLE prices AS SELECT 'a' AS line, 0.50 AS price, DATE '2024-01-01' AS day");
+        var created = await Sql.ExecuteAsync(
+            SqlQuery.FromText($"""
+                CREATE STREAM priced AS SELECT line, n * price
+                FROM (SELECT line, median(length(line))::INT AS n FROM follow('{log}') GROUP BY 1) JOIN prices USING (line)
+                """),
+            Token);
+        Assert.DoesNotContain(created.Warnings, warning => warning.Contains("joined with", StringComparison.Ordinal));
+        Assert.Equal("a,0.50", await Sql.TextAsync("FROM priced"));
+
+        await Sql.RunAsync("INSERT INTO prices VALUES ('bb', 2, NULL)");
+        await Sql.BecomesAsync("FROM priced", "a,0.50; bb,4.00");
+        await Sql.RunAsync("ALTER STREAM priced STOP");
+        await Sql.RunAsync("CREATE OR REPLACE TABLE prices AS SELECT 'bb' AS line, 1.25 AS price, DATE '2024-01-01' AS day");
+        await Sql.RunAsync("ALTER STREAM priced START");
+
+        await Sql.BecomesAsync("FROM priced", "bb,2.50");
+        await Sql.RunAsync("DROP STREAM priced");
+    }
+
+    [LongestFact]
+    public async Task Table_JoinedWithKeptRowsWithoutAnEquality_BlocksTheStreamWhileItDiffers()
     {
         var log = _folder.Write("1.log", "a\n");
         await Sql.RunAsync("CREATE TABLE labels AS SELECT 'a' AS line, 'first' AS label");
         var created = await Sql.ExecuteAsync(
             SqlQuery.FromText($"""
                 CREATE STREAM labeled AS SELECT label, n
-                FROM (SELECT line, median(length(line))::INT * count(*) AS n FROM follow('{log}') GROUP BY 1) JOIN labels USING (line)
+                FROM (SELECT line AS l, median(length(line))::INT * count(*) AS n FROM follow('{log}') GROUP BY 1)
+                JOIN labels ON l LIKE line
                 """),
             Token);
         Assert.Contains(created.Warnings, warning => warning.Contains("joined with labels", StringComparison.Ordinal));

@@ -5,13 +5,15 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cluster.Silo.Files.Records;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
 /// <summary>The differences between successive reads of a view. Each is stored before it is emitted, and belongs to one epoch.</summary>
-internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices services, StreamFinder finder, ViewReader views)
+internal sealed class ViewChangeSource<T>(
+    ViewChanges<T> view, StreamServices services, StreamFinder finder, ViewReader views, RowPipelines joins)
     : IStreamSource<RowChange<T>>, IOwningSource
 {
     /// <summary>The maximum number of documents in a position.</summary>
@@ -37,26 +39,24 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => new(["changes"]);
 
     public ValueTask<IStreamReader<RowChange<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-        new(new ChangeReader<T>(new Feed(this, position), $"the view {view.Name}", position, services.Time));
+        new(new ChangeReader<T>(
+            new Feed(this, position), view.Query is null ? $"the view {view.Name}" : view.Name, position, services.Time));
 
     private async IAsyncEnumerable<ChangeBatch<T>> ReadAsync(
         Feed feed, ViewPosition at, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var journal = new ViewJournal(services.Documents(Plan.Name, cancellationToken), Plan, Plan.Of(PieceKind.Source).ElementAt(Number));
         var rows = await journal.ReadAsync(at.Documents);
-        (Guid, long, long) seen = default;
+        object? seen = null;
         for (string? trimmed = null; ;)
         {
             var began = services.Time.GetTimestamp();
             List<RowChange<T>> changes = [];
-            var (stream, _) = await finder.FindViewAsync(view.Name, cancellationToken) ?? throw Missing();
-            if (stream.HasFault)
-                throw new ClusterException($"The view {view.Name} is stale, as a fault has stopped its stream {stream.Plan.Name}.");
-
-            if (seen != (stream.Plan.Revision, stream.Run, stream.Epoch))
+            var (version, isFilling, read) = await FindVersionAsync(cancellationToken);
+            if (!version.Equals(seen))
             {
-                seen = (stream.Plan.Revision, stream.Run, stream.Epoch);
-                (rows, var difference) = Compare(rows, await views.ReadAsync(view.Name, cancellationToken) ?? throw Missing());
+                seen = version;
+                (rows, var difference) = Compare(rows, await read());
                 if (difference.Count > 0 || at.Documents.Length == 0)
                 {
                     var now = services.Time.GetUtcNow().UtcDateTime;
@@ -70,7 +70,7 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
 
             // A large view is read less often, so that its own stream keeps most of the time.
             var pause = Pause + (2 * services.Time.GetElapsedTime(began));
-            var waiting = stream.IsFilling ? $"The view {view.Name} is not complete yet." : null;
+            var waiting = isFilling ? $"The view {view.Name} is not complete yet." : null;
             yield return new(changes, JsonSerializer.Serialize(at), waiting) { ConfirmedAt = began };
             if (feed.Committed != trimmed)
                 await journal.TrimAsync(ViewPosition.Parse(trimmed = feed.Committed).Documents);
@@ -79,10 +79,27 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
         }
     }
 
-    private static (Dictionary<string, int> Rows, Dictionary<string, int> Difference) Compare(Dictionary<string, int> before, ViewRows read)
+    /// <summary>Returns a value that changes with the rows, and a function that reads them as JSON lines.</summary>
+    private async Task<(object Version, bool IsFilling, Func<Task<byte[]>> Read)> FindVersionAsync(CancellationToken stop)
+    {
+        if (view.Query is { } query)
+        {
+            var tables = await joins.CurrentTablesAsync(Plan, stop);
+            return (tables.Stamp!, false, () => joins.ReadAsync(query, tables, stop));
+        }
+
+        var (stream, _) = await finder.FindViewAsync(view.Name, stop) ?? throw Missing();
+        return stream.HasFault
+            ? throw new ClusterException($"The view {view.Name} is stale, as a fault has stopped its stream {stream.Plan.Name}.")
+            : ((stream.Plan.Revision, stream.Run, stream.Epoch), stream.IsFilling, ReadViewAsync);
+
+        async Task<byte[]> ReadViewAsync() => (await views.ReadAsync(view.Name, stop) ?? throw Missing()).Lines;
+    }
+
+    private static (Dictionary<string, int> Rows, Dictionary<string, int> Difference) Compare(
+        Dictionary<string, int> before, ReadOnlySpan<byte> lines)
     {
         var rows = new Dictionary<string, int>(before.Count);
-        ReadOnlySpan<byte> lines = read.Lines;
         foreach (var line in lines.Split((byte)'\n'))
             ViewJournal.Add(rows, Encoding.UTF8.GetString(lines[line]), lines[line].IsEmpty ? 0 : 1);
 

@@ -84,9 +84,9 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
                 pair => Tree.Compare("COMPARE_EQUAL", Scope.Reference(pair.Left.Column), Scope.Reference(pair.Right.Column)))));
         var isSymmetric = kind == "INNER" && !isAsOf;
         var beginsWithConstant = isSymmetric && left.Rows.IsConstant && !right.Rows.IsConstant;
-        Relation rows = kind == "RIGHT" || beginsWithConstant
+        Relation rows = await FollowTableAsync(kind == "RIGHT" || beginsWithConstant
             ? new JoinRelation(kind == "RIGHT" ? "LEFT" : kind, isAsOf, right.Rows, left.Rows, conditions)
-            : new JoinRelation(kind, isAsOf, left.Rows, right.Rows, conditions);
+            : new JoinRelation(kind, isAsOf, left.Rows, right.Rows, conditions));
         if (kind is "SEMI" or "ANTI")
             return new(rows, left.Columns);
 
@@ -100,6 +100,19 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
         }
 
         return new(rows, columns);
+    }
+
+    /// <summary>Follows a joined table's changes if the join's rows can change anyway, so that its sink needs nothing more.</summary>
+    private async Task<JoinRelation> FollowTableAsync(JoinRelation join)
+    {
+        var givesFinalRows = join.IsAppendOnly || join.Lags.Count > 0;
+        var hasKeys = !join.IsAsOf && join.Compared(condition => condition.IsEquality).Any();
+        if (givesFinalRows || !hasKeys || join.IsConstant)
+            return join;
+
+        return new(join.Kind, join.IsAsOf, await SideAsync(join.Left), await SideAsync(join.Right), join.Conditions);
+
+        async Task<Relation> SideAsync(Relation side) => side is ConstantRows rows ? await tree.TryFollowAsync(rows) ?? side : side;
     }
 
     private async Task<Condition[]> ConditionsAsync(IEnumerable<JsonObject> resolved)
@@ -135,13 +148,14 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
                 foreach (var part in byTime[true])
                     found = await _expressions.FilterAsync(found, part);
 
-                rows = new JoinRelation(test == condition ? "SEMI" : "ANTI", false, rows, found, await ConditionsAsync(byTime[false]));
+                rows = await FollowTableAsync(
+                    new(test == condition ? "SEMI" : "ANTI", false, rows, found, await ConditionsAsync(byTime[false])));
             }
             else if (condition.Text("subquery_type") == "ANY" && tree.HasSource(query!)
                 && await BindAsync(query!) is (var values, [var value]))
             {
                 var match = Tree.Compare(test.Text("comparison_type")!, scope.Resolve(test["child"]!), Scope.Reference(value));
-                rows = new JoinRelation("SEMI", false, rows, values, await ConditionsAsync([match]));
+                rows = await FollowTableAsync(new("SEMI", false, rows, values, await ConditionsAsync([match])));
             }
             else
             {

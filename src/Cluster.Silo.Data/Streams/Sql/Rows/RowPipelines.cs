@@ -61,6 +61,22 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         };
     }
 
+    /// <inheritdoc cref="CurrentTables.UpdateAsync"/>
+    public async Task<TableCopies> CurrentTablesAsync(StreamPlan stream, CancellationToken stop) =>
+        await (await CopiesAsync(await services.CodeOfAsync(stream), stop)).Current.UpdateAsync(stop);
+
+    /// <summary>Returns the rows of a query over joined tables, as JSON lines.</summary>
+    public async Task<byte[]> ReadAsync(string query, TableCopies copies, CancellationToken stop)
+    {
+        var script = new SqlScript(MaxOutputBytes);
+        foreach (var copy in copies.Tables.Where(copy => query.Contains(copy.Name, StringComparison.Ordinal)))
+            script.Files(copy.Name, [script.Input(copy.Rows)]);
+
+        var lines = script.Lines(query);
+        await workers.RunAsync(script, stop);
+        return lines.Bytes;
+    }
+
     public StepRunner RunnerOf(StreamCode code) => async (step, rows, stop) =>
     {
         var (plan, script) = (SettingsOf(code).Plan, new SqlScript(MaxOutputBytes));

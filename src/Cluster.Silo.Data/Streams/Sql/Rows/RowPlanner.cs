@@ -52,9 +52,9 @@ internal static class RowPlanner
         var result = writer.AddTable(key.Length, [], time is null ? RowExpiry.Never : RowExpiry.Watermark);
         await writer.EndAsync(last, result, [.. key, time, $"to_json(struct_pack({string.Join(", ", fields)}))"]);
 
-        var inputs = sources.Distinct().Where(source => source.Input is not null || source.Queries.Count > 0)
+        var inputs = sources.Union(tree.Followed.Keys).Where(source => source.Input is not null || source.Queries.Count > 0)
             .GroupBy(source => source.Table is null ? source.Name : source.Source.Server!, StringComparer.OrdinalIgnoreCase)
-            .Select(same => InputOf([.. same], writer)).ToList();
+            .Select(same => InputOf([.. same], writer, tree)).ToList();
         var plan = new RowPlan([.. writer.Tables], [.. writer.Steps], [.. inputs.Select(input => input.Source)])
         {
             Columns = ResultLines.Describe(columns),
@@ -64,7 +64,7 @@ internal static class RowPlanner
     }
 
     /// <summary>Describes a source, or the tables of one database, now that the used columns are known.</summary>
-    private static (Node Node, RowSource Source) InputOf(FollowedSource[] sources, StepWriter writer)
+    private static (Node Node, RowSource Source) InputOf(FollowedSource[] sources, StepWriter writer, StreamTree tree)
     {
         var first = sources[0];
         if (first.HasEvents)
@@ -89,7 +89,10 @@ internal static class RowPlanner
                 ? ""
                 : $", unnest(json_transform_strict(text.c1, {SqlText.Quoted(JsonSerializer.Serialize(types))}))";
             writer.Tables[tables[0]] = new(0, 1, StepWriter.SelectOf([]) + values);
-            return (EventNode<RowChange<SqlEvent>>.Of(new ViewChanges<SqlEvent>(first.Source.Name)), new(tables));
+            var query = tree.Followed.TryGetValue(first, out var joined)
+                ? ResultLines.Select(joined, [.. types.Select(column => new ResultColumn(column.Key, column.Value))])
+                : null;
+            return (EventNode<RowChange<SqlEvent>>.Of(new ViewChanges<SqlEvent>(first.Source.Name) { Query = query }), new(tables));
         }
 
         var database = new PostgresTables(first.Source.Server!, [.. sources.Select(source => source.UsedTable)]);

@@ -3,6 +3,7 @@ using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Sql.Statements;
 using Cluster.Sql.Protocol;
+using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Sql.Rows;
 
@@ -19,12 +20,33 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
     public IReadOnlyList<JoinedTable> Copies { get; private set; } = [];
 
+    /// <summary>The joined tables that became sources, each with the query over the copies that gives its rows.</summary>
+    public Dictionary<FollowedSource, string> Followed { get; } = [];
+
     /// <summary>The original table function for each SELECT that replaced one.</summary>
     public Dictionary<JsonObject, JsonObject> WindowCalls { get; } = [];
 
     public FollowedSource? SourceOf(JsonObject table) => sources.FirstOrDefault(source => source.Name == table.Text("table_name"));
 
     public bool HasSource(JsonNode node) => node.Nodes().Any(table => SourceOf(table) is not null);
+
+    /// <summary>Makes a source of a query over the copies. Returns null if it reads none, or has a column that JSON may change.</summary>
+    public async Task<Scan?> TryFollowAsync(ConstantRows rows)
+    {
+        var copies = Copies.Where(copy => rows.Query.Contains(copy.Name, StringComparison.Ordinal)).ToList();
+        if (copies.Count == 0)
+            return null;
+
+        SqlField[] columns = [.. (await session.DescribeAsync(rows.Query))
+            .Zip(rows.Names, (column, name) => new SqlField(name.Trim('"'), StepWriter.TypeOf(column)))];
+        if (!Array.TrueForAll(columns, column => ResultLines.Preserves(column.Type)))
+            return null;
+
+        var name = FormattableString.Invariant($"join {Followed.Count + 1} with {KeyedCopies.NamesOf(copies)}");
+        var source = new FollowedSource(sources.Count + Followed.Count, new SqlSource(SqlSourceKind.View, name) { Columns = columns });
+        Followed[source] = $"FROM ({rows.Query}) t({string.Join(", ", rows.Names)})";
+        return new(source, rows.Names.Zip(columns).ToDictionary(pair => pair.First, pair => pair.Second.Name));
+    }
 
     public async Task ParseAsync(string query)
     {

@@ -17,7 +17,10 @@ internal sealed class TableRefresh(
     {
         var code = stream.Sql is null ? null : await services.CodeOfAsync(stream);
         if (code is { HasTables: true } && stream.Documents is [_, ..])
-            throw new SqlFailedException($"The stream {stream.Name} keeps joined rows, which would not fit new copies. Create it again.");
+        {
+            throw new SqlFailedException(
+                $"The stream {stream.Name} keeps rows by key, and reads its tables by itself. If a change blocks it, create it again.");
+        }
 
         if (code is not { HasTables: false } || code.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })
             throw new SqlFailedException($"The stream {stream.Name} joins no copy of a table or file, so there is nothing to refresh.");
