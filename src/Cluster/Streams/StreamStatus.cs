@@ -74,7 +74,7 @@ public sealed record StreamStatus
     [Id(9)]
     public int Inputs { get; init; }
 
-    /// <summary>Gets how long an input has had unread events, or a sink has held up an epoch. Zero if the stream keeps up.</summary>
+    /// <summary>Gets how long an input has had unread events, or a sink has blocked an epoch. Zero if the stream keeps up.</summary>
     [Id(10)]
     public TimeSpan Lag { get; init; }
 
