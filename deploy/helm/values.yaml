@@ -22,7 +22,9 @@ silo:
   temporaryGiB: 20 # for SQL queries
   cacheGiB: 10 # for files from stores
   filesClaim: "" # an existing ReadWriteMany claim to mount at /files
-  zones: ignore # or prefer, or require: spreads the silos over zones. Both need nodes with the label topology.kubernetes.io/zone
+  # prefer spreads the silos and their replicas over zones, and require insists on three zones. Both need nodes with the label
+  # topology.kubernetes.io/zone, and Kubernetes 1.35 for more than three silos.
+  zones: ignore
   topologySpreadConstraints: [] # replaces the default, which prefers different hosts
   settleMinutes: 10 # a starting silo that takes longer to catch up is restarted
   env: [] # adds or replaces settings, for example [{ name: Cluster__Data__AllowUploads, value: "true" }]

@@ -2,6 +2,10 @@
 {{- $silo := .Values.silo }}
 {{- $gib := 1073741824 }}
 - { name: Orleans__Name, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+{{- if ne $silo.zones "ignore" }}
+# Kubernetes 1.35 and later copy this label from the node. Without it, the value is empty and the silo has no zone.
+- { name: Orleans__Metadata__zone, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
+{{- end }}
 - { name: Orleans__Endpoints__AdvertisedIPAddress, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
 - { name: Orleans__Reminders__ProviderType, value: Redis }
 - { name: Orleans__Reminders__ServiceKey, value: redis }
@@ -90,6 +94,9 @@ spec:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: {{ eq $silo.zones "require" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          {{- if eq $silo.zones "require" }}
+          minDomains: 3 # with two zones, one of them would hold a majority
+          {{- end }}
           labelSelector: { matchLabels: { app.kubernetes.io/name: silo } }
         {{- end }}
       containers:
