@@ -1,4 +1,5 @@
 using Cluster.Data.Kafka;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Streams;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,6 +17,7 @@ public static class KafkaSiloBuilderExtensions
     public static ISiloBuilder AddKafkaStreams(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new WorkerPackage(AddKafkaStreams));
         builder.Services.AddSingleton<KafkaClients>();
         builder.Services.AddSingleton(new AddedConnector(typeof(KafkaTopic<>), typeof(KafkaSource<>)));
         builder.Services.AddSingleton(new AddedConnector(typeof(KafkaOutput<>), typeof(KafkaSink<>)));

@@ -1,5 +1,6 @@
 using Cluster.Learning.Media;
 using Cluster.Learning.Running;
+using Cluster.Silo.Compute;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Hosting;
@@ -13,6 +14,7 @@ public static class MediaSiloBuilderExtensions
     public static ISiloBuilder AddMedia(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new WorkerPackage(AddMedia));
         builder.Services.AddSingleton<MediaDecoders>(new Decoders());
         return builder.AddClusterLearning();
     }

@@ -1,5 +1,7 @@
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Serving;
+using Cluster.Silo.Compute;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Orleans.Hosting;
@@ -14,6 +16,7 @@ public static class OnnxModelsSiloBuilderExtensions
     public static ISiloBuilder AddOnnxModels(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new WorkerPackage(AddOnnxModels));
         builder.Services.TryAddSingleton<IOnnxRuntime, OnnxRuntime>();
         return builder;
     }

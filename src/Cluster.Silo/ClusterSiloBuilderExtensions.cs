@@ -6,6 +6,7 @@ using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Silo;
 using Cluster.Silo.Backup;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;
@@ -132,6 +133,7 @@ public static class ClusterSiloBuilderExtensions
         builder.AddClusterSql();
         builder.AddPushedEvents();
         builder.AddStreams();
+        WorkerSetup.AddTo(builder);
         builder.AddBackups();
         SchedulerWatch.AddTo(services);
         builder.AddGrainService<SiloLoads>();

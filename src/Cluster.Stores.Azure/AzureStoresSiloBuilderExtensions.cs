@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Stores;
 using Cluster.Stores.Azure;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ public static class AzureStoresSiloBuilderExtensions
     public static ISiloBuilder AddAzureStores(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new WorkerPackage(AddAzureStores));
         builder.Services.AddSingleton(new StoreScheme("az", settings => new AzureDriver(settings)));
         return builder;
     }

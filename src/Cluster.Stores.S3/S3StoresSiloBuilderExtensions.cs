@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Stores;
 using Cluster.Stores.S3;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ public static class S3StoresSiloBuilderExtensions
     public static ISiloBuilder AddS3Stores(this ISiloBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
+        builder.Services.AddSingleton(new WorkerPackage(AddS3Stores));
         builder.Services.AddSingleton(new StoreScheme("s3", settings => new S3Driver(settings)));
         return builder;
     }

@@ -12,7 +12,8 @@ namespace Cluster.Silo.Storage;
 /// remain usable.
 /// </summary>
 internal sealed class DatabaseGrainStorage(
-    GrainDatabase database, AdoNetGrainStorageOptions options, ClusterOptions cluster, IActivatorProvider activators) : IGrainStorage
+    GrainDatabase database, AdoNetGrainStorageOptions options, ClusterOptions cluster, IActivatorProvider activators)
+    : IGrainStorage, ISmallReads
 {
     private static readonly StorageHasherPicker DefaultHasher = new([new OrleansDefaultHasher()]);
 
@@ -21,7 +22,6 @@ internal sealed class DatabaseGrainStorage(
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadAsync(stateName, grainId, grainState, insteadOfLarge: null);
 
-    /// <summary>Reads a state in order to clear it. A large state is not fetched, and comes back as a new one with its ETag.</summary>
     public Task ReadIfSmallAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadAsync(stateName, grainId, grainState, options.GrainStorageSerializer.Serialize(Create<T>()).ToArray());
 
@@ -106,4 +106,11 @@ internal sealed class DatabaseGrainStorage(
     private InconsistentStateException Conflict<T>(GrainRowKey key, IGrainState<T> state) => new(
         $"The state '{key.State}' of grain {key.Owner} in grain storage '{database.Name}' was written by another activation " +
         $"after this one had read {(state.ETag is { } eTag ? $"version {eTag}" : "that there is none")}.");
+}
+
+/// <summary>A grain storage that can spare the transfer of large states.</summary>
+internal interface ISmallReads
+{
+    /// <summary>Reads a state in order to clear it. A large state is not fetched, and comes back as a new one with its ETag.</summary>
+    Task ReadIfSmallAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState);
 }

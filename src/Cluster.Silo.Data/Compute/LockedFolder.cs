@@ -41,11 +41,16 @@ internal sealed class LockedFolder(string root) : IDisposable
         }
     }
 
+    /// <summary>Deletes the folders of processes that have ended.</summary>
+    public static void DeleteAbandoned(string root)
+    {
+        foreach (var left in Directory.CreateDirectory(root).EnumerateDirectories())
+            DeleteIfLeft(left.FullName);
+    }
+
     private string Open()
     {
-        Directory.CreateDirectory(root);
-        foreach (var left in Directory.EnumerateDirectories(root))
-            DeleteIfLeft(left);
+        DeleteAbandoned(root);
 
         // The lock comes first, so that no other process mistakes the folder for an orphan.
         var folder = Path.Combine(root, Guid.NewGuid().ToString("N"));

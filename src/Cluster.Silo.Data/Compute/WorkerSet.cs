@@ -8,14 +8,17 @@ namespace Cluster.Silo.Compute;
 /// The <see cref="ClusterDataOptions.Workers"/> threads that do a silo's heavy work. They are dedicated threads, so that map tasks cannot
 /// starve grains and membership probes of thread-pool threads.
 /// </summary>
-internal sealed class WorkerSet : IDisposable
+/// <param name="options">Has the number of threads.</param>
+/// <param name="replacesStuck">Whether to start up to as many threads again while no step ends, as when functions never return.</param>
+internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool replacesStuck = false) : IDisposable
 {
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
     private readonly BlockingCollection<Action> _queue = [];
     private readonly Lock _gate = new();
-    private readonly int _count;
+    private readonly int _count = options.Value.Workers;
     private int _started;
-
-    public WorkerSet(IOptions<ClusterDataOptions> options) => _count = options.Value.Workers;
+    private int _taken;
+    private bool _isWatched;
 
     public int Count => _count;
 
@@ -23,13 +26,14 @@ internal sealed class WorkerSet : IDisposable
     public Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // A step that has not begun ends at once, whatever waits before it.
+        var waiting = cancellationToken.Register(() => done.SetCanceled(cancellationToken));
         Action step = () =>
         {
-            if (cancellationToken.IsCancellationRequested)
-            {
-                done.SetCanceled(cancellationToken);
+            waiting.Dispose();
+            if (done.Task.IsCompleted)
                 return;
-            }
 
             try
             {
@@ -66,17 +70,46 @@ internal sealed class WorkerSet : IDisposable
         lock (_gate)
         {
             if (_started < _count)
+                Start(_queue.GetConsumingEnumerable());
+            else if (replacesStuck && !_isWatched)
+                _ = ReplaceStuckAsync();
+        }
+    }
+
+    private void Start(IEnumerable<Action> steps) =>
+        new Thread(() => Work(steps)) { Name = $"cluster-data-{++_started}", IsBackground = true }.Start();
+
+    private async Task ReplaceStuckAsync()
+    {
+        for (_isWatched = true; ;)
+        {
+            var taken = Volatile.Read(ref _taken);
+            await Task.Delay(StuckAfter, TimeProvider.System).ConfigureAwait(false);
+            lock (_gate)
             {
-                _started++;
-                new Thread(Work) { Name = $"cluster-data-{_started}", IsBackground = true }.Start();
+                if (!(_isWatched = _queue.Count > 0))
+                    return;
+
+                if (taken == Volatile.Read(ref _taken) && _started < 2 * _count)
+                    Start(TakeWhileBusy());
             }
         }
     }
 
-    private void Work()
+    private IEnumerable<Action> TakeWhileBusy()
     {
-        foreach (var work in _queue.GetConsumingEnumerable())
+        while (_queue.TryTake(out var step, StuckAfter))
+            yield return step;
+
+        lock (_gate)
+            _started--;
+    }
+
+    private void Work(IEnumerable<Action> steps)
+    {
+        foreach (var work in steps)
         {
+            Interlocked.Increment(ref _taken);
             using var culture = new CultureScope(CultureInfo.InvariantCulture);
             work();
         }

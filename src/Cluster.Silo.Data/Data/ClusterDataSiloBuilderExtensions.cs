@@ -39,6 +39,8 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<DataTelemetry>();
         services.AddSingleton<SiloCalls<IPartitionHost>>();
         services.AddSingleton<HostServices>();
+        services.AddSingleton<HostedJobs>();
+        services.AddSingleton<CodeWorkers>();
         services.AddSingleton<OutputGuard>();
         services.AddSingleton<JobPlanner>();
         services.AddSingleton<PipelineTables>();

@@ -37,6 +37,7 @@ internal sealed class GraphDriver(
         if (path is not null && layout.Inputs.Contains(FilePrediction.RealName(path)))
             throw new TableException($"The output {task.Output} is among the inputs. Give it another name or another folder.");
 
+        workers.Code = IsolatedGraphs.CodeOf(task);
         var run = new GraphRun(task.Graph, layout, task.Algorithm);
         var state = await (_algorithm.Kind switch
         {

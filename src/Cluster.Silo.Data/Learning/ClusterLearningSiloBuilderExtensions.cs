@@ -31,6 +31,8 @@ public static class ClusterLearningSiloBuilderExtensions
         services.TryAddSingleton(MediaDecoders.None);
         services.AddSingleton<ModelLoader>();
         services.AddSingleton<PregelCode>();
+        services.AddSingleton<IsolatedGraphs>();
+        services.AddSingleton<HostedTrainings>();
         services.AddSingleton<LearningServices>();
         return builder.AddClusterData().AddGrainService<LearningHost>();
     }

@@ -24,6 +24,9 @@ internal static class StreamsSiloBuilderExtensions
     {
         builder.Services.AddSingleton<SiloCalls<IStreamHost>>();
         builder.Services.AddSingleton<StreamServices>();
+        builder.Services.AddSingleton<HostedStreams>();
+        builder.Services.AddSingleton<StreamCodeCalls>();
+        builder.Services.AddSingleton<HostedDrivers>();
         builder.Services.AddSingleton<StreamFinder>();
         builder.Services.AddSingleton<SourceCleanup>();
         builder.Services.AddSingleton<ScriptWorkers>();

@@ -172,6 +172,29 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal(shared.ExpectedFile, await File.ReadAllBytesAsync(output, Ended));
     }
 
+    [LongestFact(Timeout = 400_000)]
+    public async Task Job_WhoseSilosCrashWithoutProgress_FailsAtTheFourthCrash_AndAGracefulStopDoesNotCount()
+    {
+        var cluster = await _silos.ConnectAsync(Ended);
+        var input = Path.Combine(_folder, "held.txt");
+        await File.WriteAllTextAsync(input, $"{SlowWordMapper.Held}\n", Ended);
+        var job = await cluster.Data.StartAsync(SlowJob(Path.Combine(_folder, "counts.tsv")) with { Paths = [input] }, Ended);
+
+        for (var loss = 0; loss < 5; loss++)
+        {
+            var (victim, _) = await SiloWithAsync("map", job, name => _silos.Silos.Any(silo => silo.Name == name));
+            if (loss == 0)
+                victim.Stop();
+            else
+                victim.Kill();
+
+            await Eventually.TrueAsync(() => victim.HasExited, "the silo exits");
+            await _silos.ReplaceDeadAsync(Ended);
+        }
+
+        Assert.Contains("crashed 4 times", (await LastAsync(job)).Error);
+    }
+
     private MapReduceOptions SlowJob(string output) => new()
     {
         Paths = [Input],

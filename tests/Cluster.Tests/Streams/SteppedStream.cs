@@ -36,7 +36,12 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public bool IsStopping => false;
 
+    /// <summary>Whether each <see cref="Restart"/> follows a crash of the silo, and not a graceful stop.</summary>
+    public bool CountsCrashes { get; set; }
+
     public static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
+
+    public bool HasCrashed(string silo) => CountsCrashes;
 
     public static StreamCode CodeOf(Node[] outputs) => StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Hosting;
@@ -9,6 +10,8 @@ internal sealed class DataTelemetry : IDisposable
 {
     public const string Name = "Cluster.Data";
 
+    private readonly TimeProvider _time;
+    private readonly OwnSilo? _silo;
     private readonly Meter _meter;
     private readonly Counter<long> _mapped;
     private readonly Counter<long> _shuffled;
@@ -18,8 +21,9 @@ internal sealed class DataTelemetry : IDisposable
     private readonly Histogram<double> _taskDuration;
     private readonly Histogram<double> _jobDuration;
 
-    public DataTelemetry(IMeterFactory meters, Blocks.BlockMemory memory)
+    public DataTelemetry(IMeterFactory meters, Blocks.BlockMemory memory, TimeProvider time, OwnSilo? silo = null)
     {
+        (_time, _silo) = (time, silo);
         _meter = meters.Create(Name);
         _mapped = _meter.CreateCounter<long>("cluster.data.map.bytes", "By", "Input bytes read by finished map tasks.");
         _shuffled = _meter.CreateCounter<long>("cluster.data.shuffle.bytes", "By", "Bytes that reduce tasks of this silo fetched.");
@@ -33,30 +37,47 @@ internal sealed class DataTelemetry : IDisposable
 
     public ActivitySource Activities { get; } = new(Name);
 
-    public Activity? StartTask(JobPlan plan, TaskAttempt attempt)
+    public Activity? StartTask(string jobId, string? traceParent, TaskAttempt attempt, DateTimeOffset start = default)
     {
-        ActivityContext.TryParse(plan.TraceParent, null, out var parent);
-        var activity = Activities.StartActivity($"data.{Stage(attempt)}", ActivityKind.Internal, parent);
-        activity?.SetTag("cluster.data.job", plan.JobId);
+        ActivityContext.TryParse(traceParent, null, out var parent);
+        var activity = Activities.StartActivity($"data.{Stage(attempt)}", ActivityKind.Internal, parent, startTime: start);
+        activity?.SetTag("cluster.data.job", jobId);
         activity?.SetTag("cluster.data.task", attempt.Task.Index);
         activity?.SetTag("cluster.data.attempt", attempt.Number);
         return activity;
     }
 
-    public void TaskEnded(TaskAttempt attempt, string outcome, TimeSpan elapsed)
+    /// <summary>Counts a task's figures. A code worker sends them to its silo, which has the exporters.</summary>
+    public void Note(TaskNote note)
     {
-        var tags = new TagList { { "stage", Stage(attempt) }, { "outcome", outcome } };
-        _attempts.Add(1, tags);
-        _taskDuration.Record(elapsed.TotalSeconds, tags);
+        if (_silo is not null)
+        {
+            _silo.Gate.NoteAsync(_silo.Key, note).Ignore();
+        }
+        else if (note is TaskEnd end)
+        {
+            var tags = new TagList { { "stage", Stage(end.Attempt) }, { "outcome", end.Outcome } };
+            _attempts.Add(1, tags);
+            _taskDuration.Record(end.Elapsed.TotalSeconds, tags);
+        }
+        else if (note is TaskBytes bytes)
+        {
+            _mapped.Add(bytes.Mapped);
+            _spilled.Add(bytes.Spilled);
+            _shuffled.Add(bytes.Shuffled);
+        }
     }
 
-    public void Mapped(long bytes, long spilled)
+    /// <summary>Counts the figures of a task in a code worker, and adds the task to its job's trace.</summary>
+    public void Adopt(TaskNote note)
     {
-        _mapped.Add(bytes);
-        _spilled.Add(spilled);
+        Note(note);
+        if (note is TaskEnd end)
+        {
+            using var activity = StartTask(end.JobId, end.TraceParent, end.Attempt, _time.GetUtcNow() - end.Elapsed);
+            activity?.SetStatus(end.Error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, end.Error);
+        }
     }
-
-    public void Shuffled(long bytes) => _shuffled.Add(bytes);
 
     public void JobEnded(string kind, string outcome, TimeSpan elapsed)
     {
@@ -78,3 +99,13 @@ internal sealed class DataTelemetry : IDisposable
         _ => "write",
     };
 }
+
+[GenerateSerializer, Immutable, Alias("Cluster.Data.TaskNote")]
+internal abstract record TaskNote;
+
+[GenerateSerializer, Immutable, Alias("Cluster.Data.TaskBytes")]
+internal sealed record TaskBytes(long Mapped, long Spilled, long Shuffled) : TaskNote;
+
+[GenerateSerializer, Immutable, Alias("Cluster.Data.TaskEnd")]
+internal sealed record TaskEnd(string JobId, string? TraceParent, TaskAttempt Attempt, string Outcome, string? Error, TimeSpan Elapsed)
+    : TaskNote;

@@ -16,6 +16,7 @@ internal sealed class HostedJob : IDisposable
 {
     private readonly Dictionary<TaskAttempt, HostedTask> _tasks = [];
     private readonly Dictionary<TaskId, TaskOutput> _outputs = [];
+    private readonly List<Task> _runs = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lazy<JobCode> _code;
     private readonly ChangeSignal _changed = new();
@@ -65,6 +66,9 @@ internal sealed class HostedJob : IDisposable
     /// <summary>The job's code, loaded by the first task. Thread-safe.</summary>
     public JobCode Code => _code.Value;
 
+    /// <summary>Completes when the tasks that have started so far have ended.</summary>
+    public Task Ended => Task.WhenAll(_runs);
+
     /// <summary>Completes when the driver announces another output.</summary>
     public Task OutputsChanged => _outputsChanged.Next;
 
@@ -110,7 +114,7 @@ internal sealed class HostedJob : IDisposable
                 var task = new HostedTask(attempt, this);
                 _tasks.Add(attempt, task);
                 task.Changed();
-                _ = RunAsync(task);
+                _runs.Add(RunAsync(task));
             }
         }
 
@@ -156,8 +160,9 @@ internal sealed class HostedJob : IDisposable
     private async Task RunAsync(HostedTask task)
     {
         var started = Services.Time.GetTimestamp();
-        using var activity = Services.Telemetry.StartTask(Plan, task.Attempt);
+        using var activity = Services.Telemetry.StartTask(Plan.JobId, Plan.TraceParent, task.Attempt);
         var outcome = "done";
+        string? failure = null;
         try
         {
             // Fetched once for all tasks, and again after the storage has failed.
@@ -187,7 +192,7 @@ internal sealed class HostedJob : IDisposable
         {
             // The driver retries on another silo, or fails the job with this error.
             outcome = "failed";
-            activity?.SetStatus(ActivityStatusCode.Error, e.Message);
+            activity?.SetStatus(ActivityStatusCode.Error, failure = e.Message);
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);
             var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException or TableException;
             var isFatal = isExplained && !StoreInputs.IsTransient(e);
@@ -195,6 +200,7 @@ internal sealed class HostedJob : IDisposable
             task.SetFailed(error, isFatal);
         }
 
-        Services.Telemetry.TaskEnded(task.Attempt, outcome, Services.Time.GetElapsedTime(started));
+        var elapsed = Services.Time.GetElapsedTime(started);
+        Services.Telemetry.Note(new TaskEnd(Plan.JobId, Plan.TraceParent, task.Attempt, outcome, failure, elapsed));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
         }
 
         task.SetDone(output, output.Bytes);
-        job.Services.Telemetry.Mapped(split.Bytes, output.SpilledBytes);
+        job.Services.Telemetry.Note(new TaskBytes(split.Bytes, output.SpilledBytes, Shuffled: 0));
 
         SegmentSet Map(CancellationToken cancellationToken)
         {

@@ -18,7 +18,7 @@ internal static class OutputFetcher
             Retries with { OnFailure = e => services.Logger.FetchFailed(e, job.Plan.JobId, host) },
             cancellationToken);
         if (reply is { Value: var fetched })
-            services.Telemetry.Shuffled(fetched.Sum(item => item.Blocks.Sum(block => (long)block.Length)));
+            services.Telemetry.Note(new TaskBytes(0, 0, Shuffled: fetched.Sum(item => item.Blocks.Sum(block => (long)block.Length))));
 
         return reply?.Value;
     }

@@ -41,7 +41,7 @@ internal sealed class HostPoller : IDisposable
 
     public void Send(Orders orders) => _orders.Writer.TryWrite(orders);
 
-    public Task CloseJobAsync() => _hosts.At(_silo).CloseAsync(_driver.Plan.JobId, _driver.Epoch);
+    public Task CloseJobAsync() => _hosts.At(_silo).CloseAsync(_driver.Plan.JobId, _driver.Epoch, _driver.Plan.Spec.Output);
 
     /// <summary>Stops polling and sending.</summary>
     public void Dispose() => _gone.Cancel();
@@ -53,6 +53,9 @@ internal sealed class HostPoller : IDisposable
             while (true)
             {
                 var report = await AskAsync(host => host.OpenAsync(_driver.Plan, _driver.Epoch), gone);
+                if (report.Error is { } error)
+                    throw new JobErrorException(error);
+
                 if (report.Standing == Standing.Current)
                 {
                     IsOpen = true;

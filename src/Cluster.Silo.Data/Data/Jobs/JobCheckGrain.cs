@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Silo.Compute;
 using Orleans.Concurrency;
 
 namespace Cluster.Silo.Data.Jobs;
@@ -6,9 +7,12 @@ namespace Cluster.Silo.Data.Jobs;
 /// <summary>Checks a job before it starts. Slow checks, such as a glob over many folders, are left to the job itself.</summary>
 [StatelessWorker]
 [GrainType("jobcheck")]
-internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Grain, IJobCheckGrain
+internal sealed class JobCheckGrain(CodeWorkers workers, TimeProvider time) : Grain, IJobCheckGrain
 {
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Includes the start of a code worker.</summary>
+    private static readonly TimeSpan IsolatedTimeout = TimeSpan.FromSeconds(7);
 
     public async Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken)
     {
@@ -18,12 +22,18 @@ internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Gra
         var token = stop.Token;
         try
         {
-            // File access and user constructors may be slow, so they must run off the grain scheduler.
-            return await Task.Run(() => planner.CheckAsync(spec, token), token).WaitAsync(CheckTimeout, time, cancellationToken);
+            var timeout = await workers.IsolatesAsync(spec.Assembly) ? IsolatedTimeout : CheckTimeout;
+            var work = CodeWork.Job($"being checked ({Guid.NewGuid():N})", spec.Assembly);
+            return await workers.RunAsync(work, (JobPlanner planner) => planner.CheckAsync(spec, token), token)
+                .WaitAsync(timeout, time, cancellationToken);
         }
         catch (TimeoutException)
         {
             return null;
+        }
+        catch (WorkerLostException e)
+        {
+            return new JobProblem(nameof(spec.Assembly), e.Message);
         }
         finally
         {

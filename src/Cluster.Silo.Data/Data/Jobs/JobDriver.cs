@@ -48,6 +48,12 @@ internal sealed class JobDriver
     /// <summary>The maximum number of silos on which the job is opened. Other silos receive no messages.</summary>
     public required int MaxSilos { get; set; }
 
+    /// <summary>Whether a silo has crashed with work of this job, which has yet to be counted.</summary>
+    public bool HasLostSilo { get; set; }
+
+    /// <summary>Stores a crash before any task starts again. Receives the number of tasks that are done.</summary>
+    public required Func<int, Task> CountCrash { get; init; }
+
     public TimeProvider Time { get; }
 
     public ILogger Logger { get; }
@@ -73,6 +79,12 @@ internal sealed class JobDriver
             _tracker.Start();
             while (true)
             {
+                while (HasLostSilo)
+                {
+                    HasLostSilo = false;
+                    await CountCrash(_tracker.DoneTasks);
+                }
+
                 SendOrders();
                 var changed = _changed.Next;
                 _failure?.Throw();
@@ -198,6 +210,7 @@ internal sealed class JobDriver
                     _pollers.Remove(key);
                     poller.Dispose();
                     _ended.Add(poller.Running);
+                    HasLostSilo |= _tracker.IsBusy(key) && _membership.HasCrashed(key);
                     _tracker.RemoveHost(key);
                 }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Data;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
@@ -74,8 +75,9 @@ internal sealed partial class JobGrain
 
     private async Task DriveAsync(bool claim)
     {
+        var followsCrash = claim && _job!.Driver is { } earlier && membership.HasCrashed(earlier);
         if (claim)
-            await SaveAsync(_job! with { Epoch = _job!.Epoch + 1 });
+            await SaveAsync(_job! with { Epoch = _job!.Epoch + 1, Driver = Home.ToParsableString() });
 
         logger.Driving(Id, _job!.Spec.Kind, _job.Epoch);
         ActivityContext.TryParse(_job.TraceParent, null, out var parent);
@@ -84,12 +86,18 @@ internal sealed partial class JobGrain
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, _cancelling.Token);
         try
         {
-            await PlanAsync(attempt: 1, interrupted.Token);
+            var isPlanned = _job.Files is not null;
+            if (followsCrash && !isPlanned)
+                await CountCrashAsync(done: 0);
+
+            await PlanAsync(interrupted.Token);
             _driver = new JobDriver(
                 JobPlanner.PlanOf(Id, _job, activity?.Id ?? _job.TraceParent), _job.Epoch, claim ? await EarlierProgressAsync() : null,
                 hosts, membership, time, logger)
             {
-                Home = GrainContext.Address.SiloAddress!,
+                Home = Home,
+                HasLostSilo = followsCrash && isPlanned,
+                CountCrash = CountCrashAsync,
 
                 // An earlier driver may have left tasks on any silo.
                 MaxSilos = claim ? int.MaxValue : planner.UsefulSilos(_job.Spec, _job.Files!),
@@ -133,32 +141,46 @@ internal sealed partial class JobGrain
         }
     }
 
-    private async Task PlanAsync(int attempt, CancellationToken cancellationToken)
+    private async Task PlanAsync(CancellationToken cancellationToken)
     {
         if (_job!.Files is not null)
             return;
 
-        var job = _job;
-        var silos = membership.CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active);
-        var build = await uploads.FetchAsync(job.Spec.Assembly).WaitAsync(cancellationToken);
-        JobRecord planned;
+        var (id, spec, silos) = (Id, _job.Spec, Math.Max(1, hosts.Active.Count));
+        JobInputs inputs;
         try
         {
-            planned = await workers.RunAsync(() => planner.Plan(job, build, Math.Max(1, silos), cancellationToken), cancellationToken);
+            inputs = await workers.RunAsync(
+                CodeWork.Job(id, spec.Assembly), (JobPlanner own) => own.PlanAsync(id, spec, silos, cancellationToken), cancellationToken);
         }
-        catch (Exception e) when (StoreInputs.IsTransient(e) && attempt < JobTracker.MaxFailures)
+        catch (Exception e) when (e is ClusterException or WorkerLostException)
         {
-            logger.Warned(Id, e.Message);
-            await PlanAsync(attempt + 1, cancellationToken);
-            return;
-        }
-        catch (Exception e) when (e is not (OperationCanceledException or InputException or ResultException or JobCodeException))
-        {
-            // Planning reads user files and runs user code, so a retry would fail in the same way.
-            throw new JobErrorException($"The job cannot be planned: {e.GetType().Name}: {e.Message}");
+            throw new JobErrorException(e.Message);
         }
 
-        await SaveAsync(planned with { State = JobState.Running });
+        await SaveAsync(_job with
+        {
+            State = JobState.Running,
+            Files = inputs.Files,
+            Tables = inputs.Tables,
+            SplitBytes = inputs.SplitBytes,
+            Partitions = inputs.Partitions,
+            Shuffles = inputs.Shuffles,
+        });
+    }
+
+    /// <summary>Keeps a job that ends its silos from doing so to one after another, for ever.</summary>
+    /// <exception cref="JobErrorException">The job must fail.</exception>
+    private async Task CountCrashAsync(int done)
+    {
+        var crashes = done > _job!.DoneAtCrash ? 1 : _job.Crashes + 1;
+        await SaveAsync(_job with { Crashes = crashes, DoneAtCrash = Math.Max(done, _job.DoneAtCrash) });
+        if (crashes >= JobTracker.MaxFailures)
+        {
+            throw new JobErrorException(
+                $"A silo has crashed {crashes} times while it ran this job, without progress in between. The job may be the cause, as by a "
+                + "stack overflow in code that is compiled into the silos. Their standard error has the reason.");
+        }
     }
 
     private Task CommitAsync()

@@ -33,9 +33,8 @@ internal sealed partial class JobGrain(
     FileStores stores,
     OutputGuard outputs,
     BuildStore builds,
-    SiloUploads uploads,
     SiloCalls<IPartitionHost> hosts,
-    WorkerSet workers,
+    CodeWorkers workers,
     IClusterMembershipService membership,
     DataTelemetry telemetry,
     TimeProvider time,
@@ -53,6 +52,8 @@ internal sealed partial class JobGrain(
     private Task _running = Task.CompletedTask;
 
     private string Id => this.GetPrimaryKeyString();
+
+    private SiloAddress Home => GrainContext.Address.SiloAddress!;
 
     private bool IsFinal => _job is { IsFinal: true };
 
@@ -103,6 +104,7 @@ internal sealed partial class JobGrain(
                 Spec = spec,
                 State = JobState.Planning,
                 Epoch = 1,
+                Driver = Home.ToParsableString(),
                 SubmittedAt = time.GetUtcNow(),
                 TraceParent = Activity.Current?.Id,
             });

@@ -1,29 +1,52 @@
 using Cluster.Data;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Stores.Results;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>Determines a job's inputs, and rejects early a job that would fail later.</summary>
+/// <summary>Determines a job's inputs, and rejects early a job that would fail later. It runs the job's code.</summary>
 internal sealed class JobPlanner(
     IOptions<ClusterDataOptions> options, FileGuard guard, OutputGuard outputs, FileStores stores, PipelineTables tables,
-    SiloUploads uploads)
+    SiloUploads uploads, WorkerSet workers, ILogger<JobGrain> logger)
 {
     private const int MaxPartitions = 1024;
     private const int AssumedCompression = 8;
 
-    /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
-    /// <exception cref="ResultException">The output path cannot be written.</exception>
-    /// <exception cref="JobCodeException">The mapper or reducer cannot be loaded.</exception>
-    public JobRecord Plan(JobRecord job, UploadedBuild? build, int silos, CancellationToken cancellationToken)
+    /// <exception cref="ClusterException">An input, the output or the code cannot be used.</exception>
+    /// <exception cref="OrleansException">The storage failed; a later call may succeed.</exception>
+    public async Task<JobInputs> PlanAsync(string jobId, JobSpec spec, int silos, CancellationToken cancellationToken)
     {
-        var spec = job.Spec;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var build = await uploads.FetchAsync(spec.Assembly).WaitAsync(cancellationToken);
+                return await workers.RunAsync(() => Plan(spec, build, silos, cancellationToken), cancellationToken);
+            }
+            catch (Exception e) when (StoreInputs.IsTransient(e) && attempt < JobTracker.MaxFailures)
+            {
+                logger.Warned(jobId, e.Message);
+            }
+            catch (Exception e) when (e is not (OperationCanceledException or OrleansException))
+            {
+                // Planning reads user files and runs user code, so a retry would fail in the same way.
+                var isExplained = e is InputException or ResultException or JobCodeException;
+                throw new ClusterException(isExplained ? e.Message : $"The job cannot be planned: {e.GetType().Name}: {e.Message}");
+            }
+        }
+    }
+
+    private JobInputs Plan(JobSpec spec, UploadedBuild? build, int silos, CancellationToken cancellationToken)
+    {
         using var code = JobCode.Load(spec, build, options.Value);
         var output = outputs.CheckAsync(spec.Output, cancellationToken).GetAwaiter().GetResult();
         guard.CheckInputs(spec.Paths, cancellationToken);
@@ -32,14 +55,12 @@ internal sealed class JobPlanner(
             throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
 
         silos = Math.Min(silos, UsefulSilos(spec, files));
-        return job with
-        {
-            Files = files,
-            Tables = planned,
-            SplitBytes = SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
-            Partitions = spec.Partitions ?? Math.Clamp(silos * JobPlan.PartitionsPerSilo, 1, MaxPartitions),
-            Shuffles = code.Shuffles,
-        };
+        return new JobInputs(
+            files.ToArray(),
+            planned,
+            SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
+            spec.Partitions ?? Math.Clamp(silos * JobPlan.PartitionsPerSilo, 1, MaxPartitions),
+            code.Shuffles);
     }
 
     /// <summary>
@@ -58,6 +79,8 @@ internal sealed class JobPlanner(
     /// </summary>
     public async Task<JobProblem?> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {
+        // File access and user constructors may be slow, so they must run off the caller's scheduler.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             JobCode.Load(spec, await uploads.FetchAsync(spec.Assembly), options.Value).Dispose();
@@ -102,3 +125,7 @@ internal sealed class JobPlanner(
         TraceParent = traceParent,
     };
 }
+
+/// <summary>What planning adds to a <see cref="JobRecord"/>.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Data.JobInputs")]
+internal sealed record JobInputs(InputFile[] Files, JobTables? Tables, long SplitBytes, int Partitions, int Shuffles);

@@ -47,6 +47,15 @@ internal sealed record JobRecord
     /// <summary>The number of unexpected driver failures.</summary>
     public int Breakdowns { get; init; }
 
+    /// <summary>The silo of the driver; null in records of storage formats 1 to 3.</summary>
+    public string? Driver { get; init; }
+
+    /// <summary>How often a silo has crashed while it ran the job, since more than <see cref="DoneAtCrash"/> tasks were done.</summary>
+    public int Crashes { get; init; }
+
+    /// <summary>The most tasks that were done after any crash.</summary>
+    public int DoneAtCrash { get; init; }
+
     public string? Error { get; init; }
 
     public DateTimeOffset? FinishedAt { get; init; }

@@ -12,7 +12,14 @@ internal sealed record HostReport(
     [property: Id(0)] Standing Standing,
     [property: Id(1)] long Version,
     [property: Id(2)] IReadOnlyList<TaskReport> Tasks,
-    [property: Id(3)] int Workers);
+    [property: Id(3)] int Workers)
+{
+    /// <summary>Why the job must fail: its code has ended its process.</summary>
+    [Id(4)]
+    public string? Error { get; init; }
+
+    public static HostReport Refusal(Standing standing) => new(standing, 0, [], 0);
+}
 
 /// <summary>Whether a silo accepts a driver's message. Orleans sends the name of this type with a response, so it cannot change.</summary>
 internal enum Standing

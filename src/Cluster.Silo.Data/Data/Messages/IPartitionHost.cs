@@ -27,9 +27,9 @@ internal interface IPartitionHost : IGrainService
     [Alias("Fetch"), ResponseTimeout("00:00:10")]
     Task<IReadOnlyList<FetchedItem>> FetchAsync(string jobId, [Immutable] IReadOnlyList<FetchItem> items);
 
-    /// <summary>Closes a job on this silo: stops its tasks, discards its outputs and deletes temporary result files.</summary>
+    /// <summary>Closes a job on this silo: stops its tasks, discards its outputs and deletes the temporary files of its result.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
-    Task CloseAsync(string jobId, long epoch);
+    Task CloseAsync(string jobId, long epoch, string? output);
 
     /// <summary>Returns whether this silo accepts uploads, and which packages it lacks.</summary>
     [Alias("Offer"), ResponseTimeout("00:00:05")]

@@ -15,6 +15,12 @@ internal sealed partial class JobTracker
     public static IReadOnlyList<StageStatus> NoStages { get; } =
         new[] { "map", "shuffle", "reduce", "write" }.Select(name => new StageStatus(name, 0, 0, 0, null, null, null)).ToArray();
 
+    public int DoneTasks => CountDone(_maps) + CountDone(_reduces);
+
+    /// <summary>Whether a task is running on a silo.</summary>
+    public bool IsBusy(string key) =>
+        _maps.Concat(_reduces).Append(_write).Any(task => task.IsAt(key) && task.State != TrackedTaskState.Done);
+
     /// <summary>Map, shuffle, reduce and write, in this order.</summary>
     public IReadOnlyList<StageStatus> Stages()
     {

@@ -94,6 +94,9 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     /// <summary>Keeps a build from being deleted. Call it before storing a job or stream that names the assembly.</summary>
     public Task UseAsync(string? assembly) => Builds.IsName(assembly) ? ChangeAsync(index => Use(index, assembly)) : Task.CompletedTask;
 
+    /// <summary>The files of a build, or null if it is not stored.</summary>
+    public async Task<BuildFile[]?> FindAsync(string name) => (await ReadIndexAsync()).Builds.GetValueOrDefault(name)?.Files;
+
     /// <summary>The files of a build, and their contents unless <paramref name="isOwn"/> holds for all of them.</summary>
     /// <exception cref="JobCodeException">The build is not stored, or is damaged.</exception>
     public async Task<UploadedBuild> ReadAsync(string name, Func<BuildFile, bool> isOwn)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Reflection;
+using System.Runtime.Loader;
 using Cluster.Data.Uploads;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
@@ -19,6 +20,7 @@ internal sealed class SiloUploads(
         .ToLookup(path => Path.GetFileNameWithoutExtension(path), StringComparer.OrdinalIgnoreCase);
 
     private static readonly ConcurrentDictionary<string, LocalAssembly> Opened = [];
+    private readonly ConcurrentDictionary<string, bool> _foreignBuilds = [];
 
     /// <summary>Why this silo refuses to accept and run uploads, or null if it allows them.</summary>
     public string? Refusal => RefusalOf(silo.Name, options.Value.AllowUploads, endpoints.Value);
@@ -51,9 +53,47 @@ internal sealed class SiloUploads(
         if (Refusal is { } refusal)
             throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {assembly} is refused. {refusal}");
 
+        return await ReadAsync(assembly, () => store.ReadAsync(assembly, IsOwn));
+    }
+
+    /// <summary>
+    /// Whether this silo may load an assembly that is no part of its own program. Also true if it is missing, because it may arrive later.
+    /// </summary>
+    /// <exception cref="OrleansException">The storage failed; a later call may succeed.</exception>
+    public async ValueTask<bool> IsForeignAsync(string assembly)
+    {
+        if (!Builds.IsName(assembly))
+            return options.Value.JobAssemblies is { Length: > 0 } && !await Task.Run(() => IsLoaded(assembly));
+
+        if (Refusal is not null)
+            return false;
+
+        if (_foreignBuilds.TryGetValue(assembly, out var known))
+            return known;
+
+        var files = await ReadAsync(assembly, () => store.FindAsync(assembly));
+        return files is null || (_foreignBuilds[assembly] = !files.All(IsOwn));
+    }
+
+    private bool IsLoaded(string file)
+    {
         try
         {
-            return await Task.Run(() => store.ReadAsync(assembly, IsOwn));
+            var module = new LocalAssembly(JobCode.AllowedPath(file, options.Value)).Module;
+            return AssemblyLoadContext.Default.Assemblies.Any(loaded => loaded.ManifestModule.ModuleVersionId == module);
+        }
+        catch (Exception e) when (e is JobCodeException or IOException or UnauthorizedAccessException or BadImageFormatException)
+        {
+            // Loading it reports the cause.
+            return false;
+        }
+    }
+
+    private static async Task<T> ReadAsync<T>(string assembly, Func<Task<T>> read)
+    {
+        try
+        {
+            return await Task.Run(read);
         }
         catch (Exception e) when (e is not JobCodeException)
         {

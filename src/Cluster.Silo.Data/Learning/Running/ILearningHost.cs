@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Orleans.Services;
 
 namespace Cluster.Learning.Running;
@@ -72,6 +73,10 @@ internal sealed record WorkOrder(
     /// <summary>The silos to relay the order to.</summary>
     [Id(4)]
     public WorkShare[]? Others { get; init; }
+
+    /// <summary>The user's code that the units call, or null.</summary>
+    [Id(5)]
+    public CodeWork? Code { get; init; }
 }
 
 /// <summary>The units of an order that are assigned to one silo.</summary>

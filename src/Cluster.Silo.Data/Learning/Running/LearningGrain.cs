@@ -1,12 +1,13 @@
 using Cluster.Graphs;
 using Cluster.Learning.Protocol;
 using Cluster.Silo;
+using Cluster.Silo.Graphs;
 
 namespace Cluster.Learning.Running;
 
 /// <summary>Runs one task on this silo for as long as a caller polls for its result.</summary>
 [GrainType("learning")]
-internal sealed class LearningGrain(LearningServices services) : Grain, ILearningGrain, IDisposable
+internal sealed class LearningGrain(LearningServices services, IsolatedGraphs graphs) : Grain, ILearningGrain, IDisposable
 {
     /// <summary>Callers poll twice a second. A task that is not polled for this long is canceled.</summary>
     private static readonly TimeSpan Abandoned = TimeSpan.FromSeconds(30);
@@ -104,10 +105,12 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         try
         {
             await using var journal = _journal = new Journal(services, this.GetPrimaryKey());
-            if (isRepeated)
+            var result = task is RunGraphTask graph
+                ? await graphs.TryRunAsync(this.GetPrimaryKey(), graph, ReportProgress, _stop.Token)
+                : null;
+            if (result is null && isRepeated)
                 await journal.RestoreAsync();
-            var learner = new Learner(services, journal, ReportProgress, _stop.Token);
-            var result = await learner.RunAsync(task);
+            result ??= await new Learner(services, journal, ReportProgress, _stop.Token).RunAsync(task);
             services.Trainings.End(id, null);
             if (result is FitResult fitted && fitted.Model.Length > services.Messages.WholeBytes)
                 (_download, result) = (fitted.Model, new LargeFitResult(fitted.Model.Length, fitted.Report));

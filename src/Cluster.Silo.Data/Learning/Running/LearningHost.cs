@@ -1,6 +1,4 @@
-using Cluster.Learning.Protocol;
-using Cluster.Learning.Training;
-using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Learning.Running;
@@ -8,7 +6,8 @@ namespace Cluster.Learning.Running;
 /// <summary>
 /// Runs a silo's share of all trainings. Its state is accessed only on its own scheduler. The silo's data workers do the work.
 /// </summary>
-internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LearningServices services)
+internal sealed class LearningHost(
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LearningServices services, HostedTrainings local, CodeWorkers workers)
     : GrainService(id, silo, loggers), ILearningHost
 {
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(30);
@@ -22,7 +21,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
     /// <summary>How long a driver's notes are kept after its last one. A round over a large table can be slow.</summary>
     private static readonly TimeSpan KeepNotes = TimeSpan.FromHours(1);
 
-    private readonly Dictionary<Guid, HostedTraining> _trainings = [];
+    private readonly IsolatedWork<HostedTrainings> _trainings = new(workers, local, services.Time);
     private readonly Dictionary<Guid, List<DriverNotes>> _notes = [];
 
     public override async Task Start()
@@ -31,11 +30,8 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         RegisterGrainTimer(
             _ =>
             {
-                foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > IdleTimeout)
-                    .ToList())
-                {
-                    Forget(training);
-                }
+                local.DropIdle(IdleTimeout);
+                _trainings.CloseIdle(IdleTimeout);
                 foreach (var (task, _) in _notes
                     .Where(notes => notes.Value.TrueForAll(driver => services.Time.GetElapsedTime(driver.LastCall) > KeepNotes))
                     .ToList())
@@ -51,48 +47,23 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
     public override Task Stop()
     {
-        foreach (var training in _trainings.Keys.ToList())
-            Forget(training);
+        local.DropIdle(TimeSpan.MinValue);
         return base.Stop();
     }
 
-    public async Task<WorkAnswer> RunAsync(WorkOrder order, TimeSpan wait)
-    {
-        if (!_trainings.TryGetValue(order.Training, out var training))
-            _trainings.Add(order.Training, training = new HostedTraining(order.Training, services));
-        training.LastCall = services.Time.GetTimestamp();
+    public Task<WorkAnswer> RunAsync(WorkOrder order, TimeSpan wait) => order.Code is not { } code
+        ? local.RunAsync(order, wait)
+        : _trainings.OpenAsync(
+            $"{order.Training}", code, turn: 0, host => host.RunAsync(order, wait),
+            blame => new WorkAnswer(blame is null ? WorkState.Unknown : WorkState.Failed, Error: blame));
 
-        // A late order from an abandoned relay must not cancel the driver's next order.
-        if (order.Number < training.Order)
-            return new WorkAnswer(WorkState.Failed, Error: "A later order has replaced this one.");
-        if (training.Order != order.Number)
-        {
-            if (order.Work is null)
-                return new WorkAnswer(WorkState.Unknown);
-            training.Begin(order);
-        }
-
-        var answer = training.Answer;
-        await ((Task)answer).WaitAsync(wait, services.Time)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (!answer.IsCompleted)
-            return new WorkAnswer(WorkState.Running);
-        var done = await answer;
-        return done.Result?.Length > services.Messages.WholeBytes ? done with { Result = null, Length = done.Result.Length } : done;
-    }
-
-    public async Task<byte[]?> ReadResultAsync(Guid training, int order, int offset)
-    {
-        if (!_trainings.TryGetValue(training, out var hosted) || hosted.Order != order)
-            return null;
-        hosted.LastCall = services.Time.GetTimestamp();
-        return (await hosted.Answer).Result is { } result ? Pieces.At(result, offset, services.Messages.PieceBytes) : null;
-    }
+    public Task<byte[]?> ReadResultAsync(Guid training, int order, int offset) =>
+        _trainings.CallAsync($"{training}", host => host.ReadResultAsync(training, order, offset), null);
 
     public Task CloseAsync(Guid training)
     {
-        Forget(training);
-        return Task.CompletedTask;
+        _ = local.DropAsync($"{training}");
+        return _trainings.CloseAsync($"{training}", turn: 0);
     }
 
     public Task NoteAsync(TrainingNote note)
@@ -125,12 +96,6 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         return Task.CompletedTask;
     }
 
-    private void Forget(Guid training)
-    {
-        if (_trainings.Remove(training, out var hosted))
-            hosted.Dispose();
-    }
-
     /// <summary>The journal of a driver on another silo.</summary>
     private sealed class DriverNotes(Guid driver)
     {
@@ -141,76 +106,5 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         public int Rounds { get; set; }
 
         public long LastCall { get; set; }
-    }
-
-    /// <summary>One training on this silo.</summary>
-    private sealed class HostedTraining(Guid id, LearningServices services) : IDisposable
-    {
-        /// <summary>The driver holds the result in one array.</summary>
-        private const int MaxBytes = 1 << 30;
-
-        /// <summary>A relay gives up early, because the driver then calls the silo itself.</summary>
-        private static readonly CallRetries Retries = new() { MaxAttempts = 1 };
-
-        private readonly TrainingMemory _memory = new(id, services);
-        private CancellationTokenSource _stop = new();
-
-        public long LastCall { get; set; }
-
-        public int? Order { get; private set; }
-
-        public Task<WorkAnswer> Answer { get; private set; } = Task.FromResult(new WorkAnswer(WorkState.Unknown));
-
-        /// <summary>Starts an order and cancels the previous one, whose result the driver no longer needs.</summary>
-        public void Begin(WorkOrder order)
-        {
-            _stop.Cancel();
-            _stop = new CancellationTokenSource();
-            Order = order.Number;
-            var stop = _stop.Token;
-
-            // The canceled order may still load a block. This one would wait for the same block, and fail with the cancellation.
-            Answer = Answer.ContinueWith(_ => AnswerAsync(order, stop), TaskScheduler.Default).Unwrap();
-        }
-
-        public void Dispose()
-        {
-            _stop.Cancel();
-            _memory.Dispose();
-        }
-
-        private async Task<WorkAnswer> AnswerAsync(WorkOrder order, CancellationToken stop)
-        {
-            try
-            {
-                var work = LearningServices.Packer.FromBytes<Work>(order.Work!, _memory.Local, _memory.Kept);
-                var (result, undone, _) = await new WorkTree(services.Hosts, Retries, stop)
-                    .GatherAsync(order, services.ComputeAsync(work, order.Units, _memory, stop));
-                var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
-                return packed?.Length > MaxBytes
-                    ? new WorkAnswer(
-                        WorkState.Failed,
-                        Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and "
-                            + $"{MaxBytes >> 20} MB can be sent. Use fewer rows or more silos.")
-                    : new WorkAnswer(WorkState.Done, packed) { Undone = [.. undone] };
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
-            {
-                return new WorkAnswer(WorkState.Unknown);
-            }
-            catch (NotKeptException)
-            {
-                return new WorkAnswer(WorkState.Incomplete);
-            }
-            catch (OtherVersionException)
-            {
-                return new WorkAnswer(WorkState.OtherVersion);
-            }
-            catch (Exception e)
-            {
-                // The driver fails the training with this error.
-                return new WorkAnswer(WorkState.Failed, Error: services.Describe(e));
-            }
-        }
     }
 }

@@ -1,6 +1,7 @@
 using Cluster.Formats;
 using Cluster.Learning.Training;
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 
 namespace Cluster.Learning.Running;
 
@@ -35,6 +36,9 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     private int _orders;
     private int _gathered;
     private int _relayFailures;
+
+    /// <inheritdoc cref="WorkOrder.Code"/>
+    public CodeWork? Code { get; set; }
 
     /// <summary>The state of the work that runs directly on the driver's silo.</summary>
     public TrainingMemory Here => _here ??= new TrainingMemory(Guid.NewGuid(), services);
@@ -119,7 +123,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
 
         _used.UnionWith(others.Select(share => share.Silo));
         var gathered = await new WorkTree(services.Hosts, Retries, cancellationToken).GatherAsync(
-            new WorkOrder(_training, ++_orders, packed, []) { Others = others },
+            new WorkOrder(_training, ++_orders, packed, []) { Others = others, Code = Code },
             own is null ? Nothing : ComputeHereAsync(work, own.Units, cancellationToken),
             isRelayed);
         _silos.RemoveAll(gathered.Lost.Contains);

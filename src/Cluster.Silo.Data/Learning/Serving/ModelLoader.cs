@@ -1,11 +1,13 @@
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
+using Cluster.Silo.Compute;
 
 namespace Cluster.Learning.Serving;
 
 /// <summary>Loads versions of published models on this silo.</summary>
-internal sealed class ModelLoader(IGrainFactory grains, NetworkRegistry networks, MediaDecoders media, IOnnxRuntime? runtime = null)
+internal sealed class ModelLoader(
+    IGrainFactory grains, NetworkRegistry networks, MediaDecoders media, IOnnxRuntime? runtime = null, OwnSilo? silo = null)
 {
     /// <exception cref="LearningFailedException">The model was deleted, or this silo cannot run it.</exception>
     public async Task<ServedModel> LoadAsync(ModelUpload file)
@@ -16,7 +18,14 @@ internal sealed class ModelLoader(IGrainFactory grains, NetworkRegistry networks
             bytes.Write(await grains.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).ReadAsync(CancellationToken.None)
                 ?? throw new LearningFailedException("The model was deleted."));
         }
-        return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, runtime, networks, media));
+        try
+        {
+            return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, runtime, networks, media));
+        }
+        catch (LearningFailedException) when (silo is not null)
+        {
+            return new SiloModel(silo, file, await silo.Gate.DescribeAsync(silo.Key, file));
+        }
     }
 }
 

@@ -28,11 +28,20 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     /// <summary>Returns the ID of the cluster's last restore, or null.</summary>
     public async Task<string?> ReadRestoreAsync() => (await new JsonRow(storage, RestoreStateName, RestoreGrain).ReadAsync()).Json;
 
-    public async Task<StoredStream?> ReadAsync()
+    /// <summary>The ETag that the next write expects.</summary>
+    public string? ETag { get => _state.ETag; init => _state.ETag = value; }
+
+    public async Task<StoredStream?> ReadAsync() => Parse((_state = await _row.ReadAsync()).Json);
+
+    /// <summary>Reads what a code worker has written. Returns null, and stays fenced, if the stream has another plan.</summary>
+    public async Task<StreamRecord?> CatchUpAsync(Guid revision)
     {
-        _state = await _row.ReadAsync();
-        var stream = _state.Json is { } json ? JsonSerializer.Deserialize<StoredStream>(json) : null;
-        return stream is null ? null : stream with { Plan = StreamPlanMigration.Apply(stream.Plan) };
+        var state = await _row.ReadAsync();
+        if (Parse(state.Json) is not { } stored || stored.Plan.Revision != revision)
+            return null;
+
+        _state = state;
+        return stored.Record;
     }
 
     /// <summary>
@@ -63,4 +72,8 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     }
 
     public async Task ClearAsync() => _state = (null, await _row.ClearAsync(_state.ETag));
+
+    private static StoredStream? Parse(string? json) => json is not null && JsonSerializer.Deserialize<StoredStream>(json) is { } stream
+        ? stream with { Plan = StreamPlanMigration.Apply(stream.Plan) }
+        : null;
 }

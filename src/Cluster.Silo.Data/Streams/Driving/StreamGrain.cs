@@ -1,13 +1,10 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
-using Cluster.Silo.Migrations;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Changes;
-using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Mirrors;
-using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
-using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Orleans.Concurrency;
 
@@ -19,17 +16,24 @@ namespace Cluster.Silo.Streams.Driving;
 [Reentrant]
 [GrainType("stream")]
 internal sealed class StreamGrain(
-    StreamServices services, BuildStore builds, SourceCleanup cleanup, TableOutputCheck tables, IClusterMembershipService membership,
+    StreamServices services, BuildStore builds, SourceCleanup cleanup, CodeWorkers workers, IClusterMembershipService membership,
     RetainedLog log) : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>A stream that cannot end its epoch in this time stops at its last one.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromMinutes(1);
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _changing = new(1);
     private StreamStorage _storage = null!;
     private StoredStream? _stream;
-    private StreamSilos? _cluster;
+    private IStreamDriving? _cluster;
+    private bool _isIsolated;
     private string? _leftBehind;
     private Guid? _lastStart;
+    private long? _stoppingSince;
     private CancellationTokenSource? _aborting;
     private Task _driving = Task.CompletedTask;
 
@@ -41,8 +45,10 @@ internal sealed class StreamGrain(
 
     private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
 
+    private IStreamDriving? RunningDriver => IsRunning ? _cluster : null;
+
     private StreamStatus? Status => Current is { } stream
-        ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) with { RetainedLogBytes = log.Of(stream.Plan) }
+        ? (RunningDriver?.StatusOf(stream) ?? StreamStatuses.Of(stream, null)) with { RetainedLogBytes = log.Of(stream.Plan) }
         : null;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
@@ -56,6 +62,7 @@ internal sealed class StreamGrain(
             _stream = await _storage.WriteAsync(described, cancellationToken) ? described : await _storage.ReadAsync();
         }
 
+        _isIsolated = await workers.IsolatesAsync(_stream?.Plan.Assembly);
         if (_stream?.Record.Phase == StreamPhase.Running)
             Drive(_stream);
     }
@@ -118,7 +125,7 @@ internal sealed class StreamGrain(
             async () =>
             {
                 ThrowIfChanged(ifMatch);
-                var driver = IsRunning ? _cluster : null;
+                var driver = RunningDriver;
                 if ((driver?.Held ?? Current?.Record.Held) is { } held)
                 {
                     letter = held.Letter;
@@ -222,8 +229,9 @@ internal sealed class StreamGrain(
     private async Task RunAsync(StoredStream stream)
     {
         await _driving;
-        await SaveAsync(
-            stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
+        _isIsolated = await workers.IsolatesAsync(stream.Plan.Assembly);
+        var record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Crashes = 0, Error = null, Held = null };
+        await SaveAsync(stream with { Record = record });
         Drive(_stream!);
     }
 
@@ -329,7 +337,7 @@ internal sealed class StreamGrain(
         {
             return plan.IsDescribed() || plan.Sql is not null
                 ? plan
-                : await Task.Run(async () => StreamPlanMigration.Describe(plan, await services.CodeOfAsync(plan)));
+                : await StreamCodeCalls.RunAsync(workers, plan, calls => calls.DescribeAsync(plan), _stopping.Token);
         }
         catch (Exception e) when (e is not OrleansException)
         {
@@ -344,16 +352,18 @@ internal sealed class StreamGrain(
     /// </summary>
     private Task StartStopTimeout() => Task.Delay(MaxWait, services.Time);
 
-    /// <summary>Asks the driver to stop, and waits until the timeout. Aborts a driver that is stuck.</summary>
+    /// <summary>Asks the driver to stop, and waits until the timeout. Aborts a driver that is stuck or takes too long.</summary>
     private async Task TryStopAsync(Task timeout)
     {
         if (!IsRunning || _cluster is not { } cluster)
             return;
 
         cluster.Stop();
+        var since = _stoppingSince ??= services.Time.GetTimestamp();
         await Task.WhenAny(_driving, timeout);
-        if (IsRunning && cluster is { IsStuck: true, Problem: var problem, Held: var held })
+        if (IsRunning && (cluster.IsStuck || services.Time.GetElapsedTime(since) > StopTimeout))
         {
+            var (problem, held) = (cluster.Problem, cluster.Held);
             await _aborting!.CancelAsync();
             await _driving;
             await SaveAsync(Current! with { Record = cluster.Record with { Phase = StreamPhase.Stopped, Error = problem, Held = held } });
@@ -374,19 +384,18 @@ internal sealed class StreamGrain(
     /// <summary>Verifies that this silo can run the stream before it starts.</summary>
     private async Task CheckAsync(StreamPlan plan)
     {
+        using var timeout = new CancellationTokenSource(CheckTimeout, services.Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
         try
         {
-            var (code, connections) = (await Task.Run(() => services.LoadAsync(plan)), services.Connections(plan));
-            FileLoops.ThrowIfOutputIsRead(code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink));
-            await services.CheckCallsAsync(code, _stopping.Token);
-            await Task.Run(() => TableSources.ThrowIfMissingAsync(code, connections, _stopping.Token));
-            foreach (var source in code.Sources)
-                source.Open(connections);
-
-            foreach (var (number, output) in code.Outputs.Index())
-                await output.Open(connections, number).DisposeAsync();
-
-            await tables.RunAsync(code, connections, plan, _stream?.Plan, _stopping.Token);
+            var before = _stream?.Plan;
+            await StreamCodeCalls.RunAsync(workers, plan, calls => calls.CheckAsync(plan, before, limit.Token), limit.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            throw new ArgumentException(
+                $"The stream's check has not ended after {CheckTimeout.TotalSeconds:N0} s. A source or a sink does not answer, or a static "
+                + "initializer does not return.");
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {
@@ -400,13 +409,16 @@ internal sealed class StreamGrain(
         _aborting?.Cancel();
         _aborting?.Dispose();
         _aborting = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        _cluster = new StreamSilos(stream, _storage, services, membership, _aborting.Token);
+        _stoppingSince = null;
+        _cluster = _isIsolated
+            ? new IsolatedDriver(stream, _storage, workers, services, membership, _aborting.Token)
+            : new StreamSilos(stream, _storage, services, membership, _aborting.Token);
         DelayDeactivation(Timeout.InfiniteTimeSpan);
         _driving = DriveAsync(_cluster, _aborting.Token);
     }
 
     /// <summary>Runs the driver until the stream ends or another activation takes over. Does not throw.</summary>
-    private async Task DriveAsync(StreamSilos cluster, CancellationToken ending)
+    private async Task DriveAsync(IStreamDriving cluster, CancellationToken ending)
     {
         try
         {

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Streams.Driving;
 /// <summary>Connects a stream's driver to the silos, the storage, the sources and the sinks.</summary>
 internal sealed class StreamSilos(
     StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping)
-        : IStreamSilos
+        : IStreamSilos, IStreamDriving
 {
     private const int BacklogEvents = 20_000;
 
@@ -53,18 +53,14 @@ internal sealed class StreamSilos(
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
-    /// <summary>The reason why the stream cannot make progress, or null.</summary>
     public string? Problem => _problem?.Message ?? Trouble?.Problem ?? Troubled?.Problem;
 
-    /// <summary>The event that caused <see cref="Problem"/>, if any.</summary>
     public HeldEvent? Held => _problem is not null ? (_problem as HeldException)?.Held
         : Trouble is { } trouble ? trouble.Held
         : Troubled?.Held;
 
-    /// <summary>Whether the driver waits for its assembly, a source, a sink or an operator, and ends no epoch meanwhile.</summary>
     public bool IsStuck => _problem is not null || Trouble is not null;
 
-    /// <inheritdoc cref="StreamLocation.HasFault"/>
     public bool HasFault => (Held ?? Record.Held) is not null || Reports.Any(report => report.HasFault)
         || (IsStuck && services.Time.GetElapsedTime(_lastProgress).Ticks > PartInput.FaultAfter);
 
@@ -81,7 +77,6 @@ internal sealed class StreamSilos(
         .Select((input, source) => input.ProgressAt(record.Parts.GetValueOrDefault(new AssignedPart(source, "changes", null).Key)))
         .FirstOrDefault(progress => progress is not null);
 
-    /// <inheritdoc cref="MirrorSink.Problems"/>
     public IReadOnlyDictionary<string, string>? CopyProblems => _sinks?.Open.OfType<MirrorSink>().FirstOrDefault()?.Problems;
 
     public DateTimeOffset Now => services.Time.GetUtcNow();
@@ -117,10 +112,13 @@ internal sealed class StreamSilos(
 
     private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
 
-    /// <summary>Stops the stream after its next epoch.</summary>
+    /// <summary>Raised after each epoch.</summary>
+    public ChangeSignal Progressed { get; } = new();
+
+    public StreamStatus StatusOf(StoredStream current) => StreamStatuses.Of(current, this);
+
     public void Stop() => _stop.TrySetResult();
 
-    /// <summary>Drives the stream until it ends or another driver has taken over.</summary>
     public async Task DriveAsync()
     {
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard, await RepeatAsync(storage.ReadRestoreAsync));
@@ -152,6 +150,8 @@ internal sealed class StreamSilos(
 
     /// <summary>Ends the silos' shares of a stream that no longer runs.</summary>
     public Task CloseAsync() => Task.WhenAll(Active.Select(CloseAsync));
+
+    public bool HasCrashed(string silo) => membership.HasCrashed(silo);
 
     public Task<bool> SaveAsync(StreamRecord record) => storage.WriteAsync(stream with { Record = record }, stopping);
 
@@ -236,6 +236,7 @@ internal sealed class StreamSilos(
         _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
         PublishedProgress = ProgressOf(Record);
+        Progressed.Raise();
         var pause = Task.Delay(ChooseInterval(), services.Time, stopping);
         _isBetweenEpochs = true;
 
@@ -282,10 +283,21 @@ internal sealed class StreamSilos(
             }
 
             _overdue[silo] = answer;
+
+            // A code worker that ends after it has responded may never have sent its markers.
+            if (_plan.Assembly is not null && answer.Awaited is not null && await IsAnyShareLostAsync())
+                break;
         }
 
         _overdue.TryRemove(silo, out _);
         return null;
+    }
+
+    private async Task<bool> IsAnyShareLostAsync()
+    {
+        var asked = Record.Silos.Select(silo => services.Hosts.At(silo).HasLostAsync(_plan.Name)).ToList();
+        await ((Task)Task.WhenAll(asked)).WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return (await Task.WhenAll(asked.Where(answer => answer.IsCompletedSuccessfully))).Contains(true);
     }
 
     private async Task CloseAsync(string silo)

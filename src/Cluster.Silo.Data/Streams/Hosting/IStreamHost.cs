@@ -27,6 +27,10 @@ internal interface IStreamHost : IGrainService
     [Alias("ReadView"), ResponseTimeout("00:00:20")]
     Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch);
 
+    /// <summary>Whether the silo's share of a stream has ended with its code worker.</summary>
+    [Alias("HasLost"), ResponseTimeout("00:00:05")]
+    Task<bool> HasLostAsync(string stream);
+
     /// <summary>Ends the silo's share of a stream, unless the silo has joined a later run.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(string stream, long run);

@@ -1,10 +1,6 @@
-using System.Runtime.CompilerServices;
-using System.Text.Json;
-using Cluster.Silo.Files.Records;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Inputs.Pushed;
-using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Streams;
-using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Orleans.Concurrency;
 
@@ -13,14 +9,9 @@ namespace Cluster.Silo.Streams.Hosting;
 /// <inheritdoc cref="IStreamAccessGrain"/>
 [StatelessWorker(1), Reentrant]
 [GrainType("streamaccess")]
-internal sealed class StreamAccessGrain(StreamServices services, StreamFinder finder, EventKeeper keeper, ViewReader views)
+internal sealed class StreamAccessGrain(CodeWorkers workers, StreamFinder finder, EventKeeper keeper, ViewReader views)
     : Grain, IStreamAccessGrain
 {
-    private const int LargestEvent = 1 << 20;
-
-    /// <summary>Kept only as long as the stream's code is, since they hold its types.</summary>
-    private static readonly ConditionalWeakTable<IEventNode, Action<byte[]>> Checks = [];
-
     public Task<bool> PushAsync(string stream, string? input, byte[][] events, CancellationToken cancellationToken) => Task.Run(
         async () =>
         {
@@ -28,22 +19,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
                 return false;
 
             var (number, piece) = Find(plan, input);
-            var code = await services.CodeOfAsync(plan);
-            var check = Checks.GetValue(code.Sources[number], CheckOf);
-            foreach (var (i, content) in events.Index())
-            {
-                try
-                {
-                    check(content.Length <= LargestEvent
-                        ? content
-                        : throw new JsonException($"It has more than {LargestEvent >> 20} MiB. Push a reference to what is large."));
-                }
-                catch (JsonException e)
-                {
-                    throw new ArgumentException($"Event {i + 1} does not fit the stream {stream}, so no event was accepted. {e.Message}");
-                }
-            }
-
+            await StreamCodeCalls.RunAsync(workers, plan, calls => calls.CheckEventsAsync(plan, number, events), cancellationToken);
             await keeper.PushAsync(plan.InboxOf(piece), EventVersions.Mark(events, piece), cancellationToken);
             return true;
         },
@@ -51,18 +27,6 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
 
     public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) =>
         Task.Run(() => views.ReadCheckedAsync(view, cancellationToken), cancellationToken);
-
-    private static Action<byte[]> CheckOf(IEventNode node)
-    {
-        if (node.Source is SqlSource followed)
-        {
-            var columns = new RecordCheck(followed.Columns);
-            return json => columns.Parse(json);
-        }
-
-        var record = new JsonRecord(node.EventType, JsonOrigin.Push);
-        return json => record.Check(json);
-    }
 
     private static (int Number, StreamPiece Piece) Find(StreamPlan plan, string? input)
     {

@@ -19,13 +19,12 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
 
     private static readonly GrainType Type = GrainType.Create("streamdocument");
 
-    public Task WriteAsync(string name, byte[] content) => WriteAsync(name, new StoredContent { Content = content });
-
-    public async Task WriteInPiecesAsync(string name, byte[] content)
+    /// <summary>Writes a large document in pieces, which take little memory and fit in messages.</summary>
+    public async Task WriteAsync(string name, byte[] content)
     {
         if (content.Length <= 2 * PieceBytes)
         {
-            await WriteAsync(name, content);
+            await WriteAsync(name, new StoredContent { Content = content });
             return;
         }
 
@@ -68,7 +67,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
             {
                 // One silo deletes the documents of all, so it must not fetch them. The head of a document in pieces is small.
                 var state = new GrainState<StoredContent>(new StoredContent());
-                await (storage is DatabaseGrainStorage database
+                await (storage is ISmallReads database
                     ? database.ReadIfSmallAsync(StateName, IdOf(name), state)
                     : storage.ReadStateAsync(StateName, IdOf(name), state));
                 for (var at = 0; at < state.State?.BytesInPieces; at += PieceBytes)

@@ -64,6 +64,8 @@ internal sealed class StreamServices(
     public Task CheckCallsAsync(StreamCode code, CancellationToken cancellationToken) => Task.WhenAll(
         code.Calls.Select(call => call.CheckAsync(new StreamCall(provider.GetRequiredService<ClusterClient>(), cancellationToken))));
 
+    public void Release(string stream) => _loaded.TryRemove(stream, out _);
+
     /// <summary>Releases the pipelines of all other streams.</summary>
     public void KeepOnly(IEnumerable<string> streams)
     {

@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Tables;
@@ -8,7 +9,7 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <summary>Reads views: from the memory of the silos while their stream runs, and otherwise from the grain storage.</summary>
-internal sealed class ViewReader(StreamServices services, StreamFinder finder, CopyWarnings copies) : INamedTables
+internal sealed class ViewReader(StreamServices services, StreamFinder finder, CopyWarnings copies, CodeWorkers workers) : INamedTables
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -23,7 +24,10 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder, C
         {
             var parts = await AskSilosAsync(stream, view).WaitAsync(cancellationToken);
             if (parts is null && (stream.Silos.Length == 0 || services.Time.GetElapsedTime(began) > RetryTimeout))
-                parts = await ReadStoredAsync(stream, view, cancellationToken);
+            {
+                parts = await StreamCodeCalls.RunAsync(
+                    workers, stream.Plan, calls => calls.ReadStoredAsync(stream, view, cancellationToken), cancellationToken);
+            }
 
             if (parts is not null)
             {
@@ -115,35 +119,5 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder, C
             }
         }));
         return parts.Length == 0 || parts.Any(part => part is null) ? null : [.. parts.OfType<ViewRows>()];
-    }
-
-    /// <summary>Loads the state of one silo at a time. Returns null if the stream has advanced and deleted a document.</summary>
-    private async Task<List<ViewRows>?> ReadStoredAsync(StreamLocation stream, int view, CancellationToken cancellationToken)
-    {
-        var (code, documents) = (await services.CodeOfAsync(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));
-        List<ViewRows> parts = [await RowsAsync([])];
-        foreach (var (stored, task) in stream.State.SelectMany(_ => code.TasksOfView(view), ValueTuple.Create))
-        {
-            var state = KeyedState.Of(code.NodeOf(task), stream.Epoch);
-            try
-            {
-                var closed = stream.Closed ?? new Watermarks(stream.Watermark, null);
-                await StoredSections.LoadAsync(documents, stored, [(code.StateSlots[task - 1], state)], [.. stored.Groups], closed);
-            }
-            catch (InvalidOperationException)
-            {
-                if ((await finder.LocateAsync(stream.Plan.Name, cancellationToken))?.Epoch == stream.Epoch)
-                    throw;
-
-                return null;
-            }
-
-            parts.Add(await RowsAsync([(task, state.Snapshot(null))]));
-        }
-
-        return parts;
-
-        Task<ViewRows> RowsAsync((int, byte[])[] snapshots) =>
-            services.SqlPipelines.CompleteAsync(code, code.Views[view].Read(code, snapshots), cancellationToken);
     }
 }

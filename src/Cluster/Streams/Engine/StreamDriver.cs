@@ -11,6 +11,9 @@ internal interface IStreamSilos
     /// <summary>Whether the stream should stop after the next epoch.</summary>
     bool IsStopping { get; }
 
+    /// <summary>Whether a silo has crashed, and not left gracefully.</summary>
+    bool HasCrashed(string silo) => false;
+
     /// <summary>Stores the record. False when another driver has stored one since.</summary>
     Task<bool> SaveAsync(StreamRecord record);
 
@@ -56,6 +59,9 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     /// <summary>A run that completes this many epochs resets the failure count.</summary>
     private const int EpochsOfSuccess = 10;
 
+    /// <summary>From this epoch of a run on, its windows have had their chance to close, and so to end a silo.</summary>
+    private const int EpochsWithoutCrash = 3;
+
     /// <summary>The epochs to skip after a restore, so that no silo mistakes the state in its memory for the stored state.</summary>
     private const long EpochsPastSinks = 1_000_000;
 
@@ -95,6 +101,15 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         var start = Record.Run > 0
             ? Record
             : Record with { Epoch = (await silos.LastPublishedAsync().ConfigureAwait(false)).Any, Restore = restore };
+        start = Array.Exists(Record.Silos, silos.HasCrashed) ? start with { Crashes = start.Crashes + 1 } : start;
+        if (start.Crashes >= MaxFailures)
+        {
+            var error = $"A silo has crashed {start.Crashes} times while it ran this stream, without progress in between. It may be "
+                + "the cause, as by a stack overflow in code that is compiled into the silos. Their standard error has the reason.";
+            await SaveAsync(start with { Phase = StreamPhase.Failed, Error = error }).ConfigureAwait(false);
+            return Next.End;
+        }
+
         if (!await SaveAsync(start with { Run = Record.Run + 1, Silos = active }).ConfigureAwait(false))
             return Next.End;
 
@@ -214,6 +229,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         Reports = reports;
         var next = Record.With(epoch, watermarks, _owners, reports);
         next = ++_epochs == EpochsOfSuccess ? next with { Failures = 0, Error = null } : next;
+        var hasProgress = reports.Exists(report => report.Events > 0) || reports.TrueForAll(report => report.HasCaughtUp);
+        next = hasProgress && _epochs >= EpochsWithoutCrash ? next with { Crashes = 0 } : next;
         _watermarks = _watermarkGate.Next(watermarks, reports);
         if (!rules.CommitsFirst)
             await silos.PublishAsync(next, letters: false).ConfigureAwait(false);
@@ -221,7 +238,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         // The first empty epoch is stored, to record that the previous results are published.
         var completes = Record.IsFilling && reports.TrueForAll(report => report.HasCaughtUp);
         var hasNothingToStore = reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0;
-        if (hasNothingToStore && !isStopping && !completes)
+        var mustStore = isStopping || completes || next.Crashes != _saved.Crashes;
+        if (hasNothingToStore && !mustStore)
         {
             Record = next;
             return Next.Epoch;

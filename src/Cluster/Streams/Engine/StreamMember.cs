@@ -7,9 +7,6 @@ internal interface IStreamDocuments
 {
     Task WriteAsync(string name, byte[] content);
 
-    /// <summary>Writes a large document in pieces, which takes little memory.</summary>
-    Task WriteInPiecesAsync(string name, byte[] content) => WriteAsync(name, content);
-
     Task<byte[]> ReadAsync(string name);
 }
 
@@ -23,7 +20,6 @@ internal sealed class StreamMember(
     private readonly Lock _gate = new();
     private readonly Lock _turnstile = new();
     private readonly IReadOnlyList<EventInput> _inputs = [.. code.Sources.Select(source => source.Open(connections))];
-    private readonly bool _hasTables = code.HasTables;
     private Attempt? _attempt;
 
     /// <summary>Called when an operator's asynchronous work may have produced messages or relieved back-pressure.</summary>
@@ -402,15 +398,13 @@ internal sealed class StreamMember(
             state = $"{end.Document}{StreamRecord.StateEnding}";
             var content = StoredSections.Write(code.StateSlots.Zip(ended.States).Concat(ended.StateStamps));
             Array.Fill(ended.States, []);
-            var inPieces = _hasTables || code.NodeOf(1) is SqlNode;
-            await (inPieces ? documents.WriteInPiecesAsync(state, content) : documents.WriteAsync(state, content)).ConfigureAwait(false);
+            await documents.WriteAsync(state, content).ConfigureAwait(false);
         }
 
         if (ended.Results.Count > 0)
         {
             results = $"{end.Document}{StreamRecord.ResultsEnding}";
-            var rows = StoredSections.Write(ended.Results);
-            await (_hasTables ? documents.WriteInPiecesAsync(results, rows) : documents.WriteAsync(results, rows)).ConfigureAwait(false);
+            await documents.WriteAsync(results, StoredSections.Write(ended.Results)).ConfigureAwait(false);
         }
 
         return reading with

@@ -38,6 +38,10 @@ internal sealed record StreamRecord
     /// <summary>The number of failed runs since the stream last made sufficient progress.</summary>
     public int Failures { get; init; }
 
+    /// <summary>The number of runs that have lost a silo to a crash since the stream last made progress.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Crashes { get; init; }
+
     /// <summary>Incremented whenever the silos restart from the last committed epoch. 0 before the first run.</summary>
     public long Run { get; init; }
 

@@ -130,7 +130,7 @@ public sealed class PipelineTableTests(DataCluster cluster) : IDisposable
                 && report.Tasks.Any(task => task.Result?.TableVersion is not null))
             {
                 losses++;
-                await host.CloseAsync((string)call.Request.GetArgument(0)!, long.MaxValue);
+                await host.CloseAsync((string)call.Request.GetArgument(0)!, long.MaxValue, null);
                 call.Result = new HostReport(Standing.Unknown, 0, [], 0);
                 if (repeatFails)
                     File.Delete(input);

@@ -95,7 +95,7 @@ public sealed class SpreadStateTests : IAsyncDisposable
         var content = new byte[9 << 20];
         new Random(1).NextBytes(content);
 
-        await documents.WriteInPiecesAsync("large", content);
+        await documents.WriteAsync("large", content);
 
         Assert.Equal(content, await documents.ReadAsync("large"));
         await documents.DeleteAsync(["large.1"]);

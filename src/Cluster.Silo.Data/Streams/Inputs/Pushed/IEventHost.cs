@@ -1,6 +1,4 @@
-using Cluster.Silo.Membership;
 using Orleans.Concurrency;
-using Orleans.Runtime.Services;
 using Orleans.Services;
 
 namespace Cluster.Silo.Streams.Inputs.Pushed;
@@ -27,13 +25,12 @@ internal interface IEventHost : IGrainService
 }
 
 /// <summary>Reaches the event hosts of all silos.</summary>
-internal sealed class EventHosts(IServiceProvider services, SiloWatch silos, ILocalSiloDetails local)
-    : GrainServiceClient<IEventHost>(services)
+internal sealed class EventHosts(SiloCalls<IEventHost> silos, ILocalSiloDetails local)
 {
     /// <summary>This incarnation of this silo.</summary>
     public string Local { get; } = local.SiloAddress.ToParsableString();
 
     /// <summary>The active silos, by incarnation.</summary>
     public IReadOnlyDictionary<string, IEventHost> All =>
-        silos.Active.ToDictionary(member => member.SiloAddress.ToParsableString(), member => GetGrainService(member.SiloAddress));
+        silos.Active.ToDictionary(silo => silo.ToParsableString(), silo => silos.At(silo));
 }

@@ -11,6 +11,7 @@ internal static class PushedEventsSiloBuilderExtensions
         if (builder.Services.Any(service => service.ServiceType == typeof(EventKeeper)))
             return builder;
 
+        builder.Services.AddSingleton<SiloCalls<IEventHost>>();
         builder.Services.AddSingleton<EventHosts>();
         builder.Services.AddLifecycleParticipant<EventKeeper>();
         return builder.AddGrainService<EventHost>();

@@ -1,0 +1,152 @@
+using Cluster.Data;
+using Cluster.Graphs;
+using Cluster.Locks;
+using Cluster.Streams;
+using Cluster.TestKit.Silos;
+
+namespace Cluster.Programs.Data;
+
+/// <summary>Uploaded code that ends its process, on silos with the heap that a container of 1 GiB gives them.</summary>
+public sealed class KillerTests : IAsyncLifetime
+{
+    private readonly CancellationTokenSource _done = new();
+    private readonly List<LockHandle> _held = [];
+    private SiloProcesses _silos = null!;
+    private ClusterClient _cluster = null!;
+    private Task _writing = Task.CompletedTask;
+
+    private static CancellationToken Ended => TestContext.Current.CancellationToken;
+
+    private string Input => Path.Combine(_silos.Folder, "small.txt");
+
+    public async ValueTask InitializeAsync()
+    {
+        _silos = await SiloProcesses.StartShippedAsync(Ended, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "30000000" });
+        _cluster = await _silos.ConnectAsync(Ended);
+        await File.WriteAllTextAsync(Input, "hello\nworlds\n", Ended);
+        for (var number = 0; number < 6; number++)
+            _held.Add(await _cluster.Locks.AcquireAsync($"held/{number}", Ended));
+
+        _writing = WriteAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await using var silos = _silos;
+        await _done.CancelAsync();
+        await _writing;
+        _done.Dispose();
+        Assert.All(_held, held => Assert.True(held.IsHeld));
+        Assert.All(_silos.Silos, silo => Assert.False(silo.HasExited));
+    }
+
+    [LongFact(Timeout = 240_000)]
+    public async Task Function_ThatOverflowsItsStack_FailsItsJob_AndTheNextJobRuns()
+    {
+        await FailJobAsync(Killer.Recursion);
+
+        Assert.Equal(2, await CountAsync());
+    }
+
+    [LongestFact(Timeout = 400_000)]
+    public async Task Killers_OneByOneAndTogether_FailOnlyTheirOwnJobs()
+    {
+        var stream = await _cluster.Streams.From(new PushedEvents<Sale>()).GroupBy(sale => sale.Shop)
+            .Select(sales => new Sale(sales.Key, sales.Sum(sale => sale.Amount))).ToView("totals").StartAsync("totals", Ended);
+        Killer[] fatal = [.. Enum.GetValues<Killer>().Except([Killer.Loop])];
+        foreach (var killer in fatal)
+        {
+            await stream.PushAsync([new Sale("north", 1)], cancellationToken: Ended);
+            await FailJobAsync(killer);
+        }
+
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Ended);
+        var looping = KillAsync(Killer.Loop, cancel.Token);
+        var harmless = CountAsync();
+        await Task.WhenAll(fatal.Select(FailJobAsync));
+
+        Assert.Equal(2, await harmless);
+        Assert.False(looping.IsCompleted);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => looping);
+        await Eventually.TrueAsync(() => Logged("did not stop"), "the loop's worker is ended");
+        Assert.Equal([new Sale("north", fatal.Length)], await _cluster.Streams.ReadViewAsync<Sale>("totals", Ended));
+    }
+
+    [LongestFact(Timeout = 400_000)]
+    public async Task Streams_WhoseCodeKills_FailOrStop_WhileAnotherCountsEachEventOnce()
+    {
+        const int Events = 300_000;
+        await _cluster.Streams.From(new NumberSequence(Events)).GroupBy(number => number % 2)
+            .Select(numbers => new Sale($"{numbers.Key}", numbers.Count())).ToView("parity").StartAsync("parity", Ended);
+        var recursive = await _cluster.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Recursion, 1))
+            .To(new JsonOutput<int>(Path.Combine(_silos.Folder, "depths.json"))).StartAsync("recursive", Ended);
+        var growing = await _cluster.Streams.From(new NumberSequence(20_000_000)).KeyBy(number => number)
+            .Process<Seen, long>((number, key) => key.State = new Seen($"{number}".PadRight(200, 'x')))
+            .To(new JsonOutput<long>(Path.Combine(_silos.Folder, "seen.json"))).StartAsync("growing", Ended);
+        var looping = await _cluster.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Loop, 1))
+            .To(new JsonOutput<int>(Path.Combine(_silos.Folder, "loops.json"))).StartAsync("looping", Ended);
+
+        Assert.Contains("Killers.Depth", await ProblemAsync(recursive));
+        Assert.Contains("memory", await ProblemAsync(growing));
+        await looping.StopAsync(Ended);
+
+        Assert.Equal(StreamState.Stopped, (await looping.GetStatusAsync(Ended)).State);
+        await Task.WhenAll(new[] { recursive, growing, looping }.Select(stream => stream.ForgetAsync(Ended)));
+        await Eventually.GivesAsync(
+            () => _cluster.Streams.ReadViewAsync<Sale>("parity", Ended), rows => rows.Count(row => row.Amount == Events / 2) == 2);
+    }
+
+    [LongestFact(Timeout = 240_000)]
+    public async Task Pregel_WhoseFunctionOverflowsItsStack_Fails_AndAnotherRuns()
+    {
+        var edges = Path.Combine(_silos.Folder, "edges.csv");
+        await File.WriteAllTextAsync(edges, "from,to\na,b\nb,c\n", Ended);
+        await using var graph = await _cluster.Graphs.ReadAsync(edges, cancellationToken: Ended);
+
+        var failure = await Assert.ThrowsAnyAsync<ClusterException>(() => graph
+            .Pregel<long>(_ => 1, _ => Killers.Run(Killer.Recursion, 1), Combine.Max, (_, message) => message, mostRounds: 5)
+            .TopAsync(1, Ended));
+        var longest = await graph
+            .Pregel<long>(_ => 0, edge => edge.FromValue + 1, Combine.Max, (value, message) => Math.Max(value, message), mostRounds: 5)
+            .TopAsync(1, Ended);
+
+        Assert.Contains("Killers.Depth", failure.Message);
+        Assert.Equal(("c", 2L), (longest[0].Key, longest[0].Value));
+    }
+
+    private static async Task<string?> ProblemAsync(StreamJob stream)
+    {
+        while (await stream.GetStatusAsync(Ended) is { State: StreamState.Running })
+            await Task.Delay(250, Ended);
+
+        return (await stream.GetStatusAsync(Ended)).Problem;
+    }
+
+    private bool Logged(string text) => _silos.Silos.Any(silo => silo.Output.Contains(text, StringComparison.Ordinal));
+
+    private Task<long> CountAsync() => _cluster.Data.ReadText(Input).Where(line => line.Length > 1).CountAsync(Ended);
+
+    private Task<long> KillAsync(Killer killer, CancellationToken cancellationToken) =>
+        _cluster.Data.ReadText(Input).Where(line => Killers.Run(killer, line.Length) > 0).CountAsync(cancellationToken);
+
+    private async Task FailJobAsync(Killer killer)
+    {
+        var failure = await Assert.ThrowsAsync<JobFailedException>(() => KillAsync(killer, Ended));
+        TestContext.Current.TestOutputHelper!.WriteLine(failure.Message);
+        Assert.All(Killers.Evidence(killer), evidence => Assert.Contains(evidence, failure.Message));
+    }
+
+    private async Task WriteAsync()
+    {
+        for (var number = 0; !_done.IsCancellationRequested; number++)
+        {
+            await _cluster.Registers.Get<int>($"written/{number % 20}").WriteAsync(number, cancellationToken: Ended);
+            await Task.Delay(100, Ended);
+        }
+    }
+
+    public sealed record Sale(string Shop, long Amount);
+
+    public sealed record Seen(string Text = "");
+}
