@@ -29,7 +29,7 @@ internal sealed class CopysetRing
     /// <summary>The position of a shard's home on a ring of the given size.</summary>
     public static int HomeIndex(int shard, int silos) => shard % RegisterShards.Durable * silos / RegisterShards.Durable;
 
-    /// <summary>The home of a shard and its successors: no two of one zone while there are zones left.</summary>
+    /// <summary>The home of a shard and its successors: no zone gets another replica while a zone with fewer has silos left.</summary>
     /// <param name="shard">The shard.</param>
     /// <param name="count">How many to choose; all are chosen if there are fewer.</param>
     /// <param name="isEligible">Whether a silo may be chosen; null if all may. Skipping a silo changes only the shards that it had.</param>
@@ -37,8 +37,10 @@ internal sealed class CopysetRing
     {
         var home = HomeIndex(shard, _silos.Length);
         var eligible = _silos.Skip(home).Concat(_silos.Take(home)).Where(silo => isEligible?.Invoke(silo.Name) ?? true);
-        var zones = new HashSet<string>(StringComparer.Ordinal);
-        var spread = eligible.Where(silo => silo.Zone is null || zones.Add(silo.Zone)).Take(count).ToList();
-        return [.. spread.Union(eligible).Take(count).Select(silo => silo.Name)];
+        var seen = new Dictionary<string, int>(StringComparer.Ordinal);
+        var ranked = eligible.Select(silo => (silo.Name, Rank: RankInZone(silo)));
+        return [.. ranked.OrderBy(silo => silo.Rank).Take(count).Select(silo => silo.Name)];
+
+        int RankInZone(ReplicaCandidate silo) => silo.Zone is null ? 1 : seen[silo.Zone] = seen.GetValueOrDefault(silo.Zone) + 1;
     }
 }

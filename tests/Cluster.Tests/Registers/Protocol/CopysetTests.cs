@@ -40,6 +40,37 @@ public sealed class CopysetTests
         }
     }
 
+    /// <summary>The silos first run without zones, as before an upgrade of the chart.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Plan_ForUpTo12SilosInThreeZones_LeavesEveryShardAMajority_WhicheverZoneIsLost(int replicas)
+    {
+        var layouts =
+            from first in Enumerable.Range(1, 10)
+            from second in Enumerable.Range(1, 11 - first)
+            from third in Enumerable.Range(1, 12 - first - second)
+            select new[] { first, second, third };
+
+        // Five replicas cannot be placed safely unless two zones have a second silo.
+        foreach (var sizes in layouts.Where(sizes => sizes.Sum(size => Math.Min(size, replicas / 2)) >= replicas))
+        {
+            var zones = sizes.SelectMany((size, zone) => Enumerable.Repeat($"zone-{zone}", size));
+            var without = Silos(sizes.Sum());
+            var (former, planner) = (PlannerOf(without), PlannerOf([.. without.Zip(zones, (silo, zone) => silo with { Zone = zone })]));
+            foreach (var shard in Shards)
+            {
+                var before = former.Plan(shard, [])!;
+                var members = planner.Plan(shard, before) ?? before;
+                var left = members.Count - members.CountBy(member => planner.Zones[member.Name]).Max(zone => zone.Value);
+                Assert.True(left > replicas / 2, $"With zones of {string.Join(", ", sizes)} silos, shard {shard} keeps {left} replicas.");
+            }
+        }
+
+        RegisterPlanner PlannerOf(ReplicaHostStatus[] silos) =>
+            new(replicas, silos, new HashSet<string>(), new Dictionary<string, string>());
+    }
+
     /// <summary>Another order would move most shards of a stored map.</summary>
     [Fact]
     public void Ring_InEveryRelease_HasTheSameOrder() =>

@@ -97,7 +97,7 @@ internal sealed class ReplicaServices(
             silo.Name,
             storage.Replicas.Incarnation,
             storage.Replicas.IncarnationOf(RegisterShards.Durable),
-            metadata.GetSiloMetadata(silo.SiloAddress).Metadata.GetValueOrDefault(ZoneKey),
+            metadata.GetSiloMetadata(silo.SiloAddress).Metadata.GetValueOrDefault(ZoneKey) is { Length: > 0 } zone ? zone : null,
             master.IsLeaving,
             [.. standings.Select(standing => standing.Epoch)],
             [.. standings.Select(standing => Math.Max(standing.Complete, standing.Doubted))],
