@@ -42,6 +42,21 @@ public sealed class MapSettlementTests
         AssertContinues(later, Settle(null, [Holding("silo-1", later), Holding("silo-2", later), Holding("silo-3", _map)], [later]));
     }
 
+    /// <summary>Only silo-3 could tell whether the change was activated.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void WithoutARecord_AChangeThatOneMemberHasFinished_GoesOn_ThoughAnotherIsGone(bool isBackWithoutItsDisk)
+    {
+        var changing = _map with { Shards = [.. _map.Shards.Select(configuration => configuration.Next(configuration.Members))] };
+        var (finished, behind) = (Holding("silo-1", changing), Holding("silo-2", _map));
+        ReplicaHostStatus[] third = isBackWithoutItsDisk ? [Empty("silo-3") with { Incarnation = 1, Memory = 2 }] : [];
+
+        AssertContinues(changing, Settle(null, [finished, behind, .. third], [changing]));
+        AssertContinues(_map, Settle(null, [finished, behind, Holding("silo-3", _map)], [changing]));
+        Assert.Equal(MapVerdict.Step.Wait, Settle(null, [finished, .. third], [changing]).Kind);
+    }
+
     [Fact]
     public void WithoutARecord_RegistersOfSilosThatHaveNoCopy_AreNotReset()
     {

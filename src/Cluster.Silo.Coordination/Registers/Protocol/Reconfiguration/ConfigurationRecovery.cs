@@ -41,11 +41,13 @@ internal static class ConfigurationRecovery
         if (kept.SourceEpoch == 0 ? !isEverySiloHere || found.Any(replica => replica.Epoch > kept.Epoch) : !IsLatest(kept.Sources))
             return null;
 
-        // The lost record may have marked it active.
-        var members = found.Where(replica => kept.Members.Contains(replica.Member)).ToList();
-        if (members.Count(replica => replica.Complete == kept.Epoch && replica.Epoch == kept.Epoch) >= kept.Quorum)
-            return kept.Activate();
-        return members.Count(replica => replica.Complete < kept.Epoch) > kept.Members.Count - kept.Quorum ? kept : null;
+        var behind = found.Count(replica => kept.Members.Contains(replica.Member) && replica.Complete < kept.Epoch);
+        if (behind > kept.Members.Count - kept.Quorum)
+            return kept;
+
+        // The lost record may have marked it active, and a member that could tell may never return. Assuming so is safe either way:
+        // one member of any quorum has caught up, so it has all that the sources decided.
+        return IsLatest(kept.Members) ? kept.Activate() : null;
 
         bool IsLatest(IReadOnlyList<ReplicaMember> quorumOf) =>
             found.Count(replica => quorumOf.Contains(replica.Member) && replica.Epoch <= kept.Epoch) >= ReplicaConfiguration.QuorumOf(
