@@ -9,6 +9,9 @@ public sealed partial class ClusterRegisters
 {
     private static readonly TimeSpan DefaultLease = TimeSpan.FromSeconds(10);
 
+    private readonly PrefixListings _durableListings = new();
+    private readonly PrefixListings _replicatedListings = new();
+
     /// <summary>
     /// Watches the registers whose names start with a prefix, using strong reads. Lists the existing registers, reports
     /// <see cref="PrefixEventKind.Listed"/>, and then reports each creation, change, deletion and expiry.
@@ -43,7 +46,9 @@ public sealed partial class ClusterRegisters
         // Each enumeration is a watch of its own.
         async IAsyncEnumerable<PrefixEvent<T>> EventsAsync([EnumeratorCancellation] CancellationToken token)
         {
-            await foreach (var change in new PrefixWatch<T>(this, _time, prefix, durability).RunAsync(token).ConfigureAwait(false))
+            var listings = durability == RegisterDurability.Durable ? _durableListings : _replicatedListings;
+            var watch = new PrefixWatch<T>(this, listings, _time, prefix, durability);
+            await foreach (var change in watch.RunAsync(token).ConfigureAwait(false))
                 yield return change;
         }
     }

@@ -14,8 +14,8 @@ public sealed partial class ClusterRegisters
 
     /// <summary>
     /// Lists the existing registers whose names start with <paramref name="prefix"/>, with their replicas, ordered by name. Each replica is
-    /// read separately. The call scans all registers in the cluster, so it is meant for operators and tools, not for an application's hot
-    /// path. If fewer than a majority of a register's replicas answer, the list may miss recent changes.
+    /// read separately. The call asks every silo, so it is meant for operators and tools, not for an application's hot path.
+    /// If fewer than a majority of a register's replicas answer, the list may miss recent changes.
     /// </summary>
     /// <param name="prefix">The name prefix, compared ordinally.</param>
     /// <param name="limit">The maximum number of results.</param>

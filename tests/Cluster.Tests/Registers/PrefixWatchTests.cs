@@ -74,6 +74,34 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task Watches_ThatStartTogether_AreAllListed_ThoughTheirCallersPause()
+    {
+        var numbers = Enumerable.Range(0, 3 * PrefixListings.MaxRunning).ToList();
+        await Registers.WriteManyAsync(numbers.ToDictionary(number => $"fleet/{number}/a"), cancellationToken: Token);
+        var watches = numbers.ConvertAll(
+            number => Registers.WatchPrefixAsync<int>($"fleet/{number}/", cancellationToken: Token).GetAsyncEnumerator(Token));
+
+        Assert.Equal(numbers.Select(number => $"Written fleet/{number}/a {number}"), await Task.WhenAll(watches.Select(NextAsync)));
+        Assert.All(await Task.WhenAll(watches.Select(NextAsync)), next => Assert.Equal("Listed  0", next));
+        await Task.WhenAll(watches.Select(watch => watch.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Listing_BeyondTheLimit_WaitsItsTurn_UnlessNoWatchIsAnswered()
+    {
+        var (listings, held) = (new PrefixListings(), new TaskCompletionSource<int>());
+        var running = Enumerable.Range(0, PrefixListings.MaxRunning)
+            .Select(_ => listings.RunAsync(() => held.Task, Timeout.InfiniteTimeSpan, Token)).ToList();
+        var queued = listings.RunAsync(() => Task.FromResult(1), Timeout.InfiniteTimeSpan, Token);
+
+        Assert.Equal(2, await listings.RunAsync(() => Task.FromResult(2), TimeSpan.Zero, Token));
+        Assert.False(queued.IsCompleted);
+        held.SetCanceled(Token);
+        Assert.Equal(1, await queued);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
+    }
+
+    [Fact]
     public async Task Watch_OfATransactionsWrite_ReportsIt()
     {
         await using var watch = Registers.WatchPrefixAsync<int>("transacted/", cancellationToken: Token).GetAsyncEnumerator(Token);

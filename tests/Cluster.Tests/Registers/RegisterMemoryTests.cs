@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Registers.Repair;
 using Cluster.Tests.Locks;
 
 namespace Cluster.Tests.Registers;
@@ -42,8 +43,10 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
     private static (long Heap, long Counted) Hold(Func<RegisterReplica> make)
     {
         var replica = make();
+
+        // The first listing creates the index of names.
+        Assert.Equal(Count, replica.Weak.All(new NameRange(""), _ => true).Count());
         var heap = GC.GetTotalMemory(forceFullCollection: true);
-        Assert.Equal(Count, replica.Weak.All("").Count());
         return (heap, replica.Bytes);
     }
 

@@ -55,8 +55,8 @@ internal sealed partial class RegisterReplica
     /// <summary>All registers, in no order. The replica must not change during the enumeration.</summary>
     public IEnumerable<(string Register, PackedState State)> All => _table.All;
 
-    /// <summary>The names of the registers that begin with a prefix, in no order.</summary>
-    public string[] Names(string prefix) => [.. _table.Names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+    /// <summary>The names of the users' registers that begin with a prefix, in order.</summary>
+    public string[] Names(string prefix) => [.. _table.NamesIn(new NameRange(prefix))];
 
     /// <summary>All registers as they are now, in no order. Copies references only, since writes wait meanwhile.</summary>
     public IEnumerable<KeyValuePair<string, RegisterState>> Freeze() =>

@@ -66,6 +66,9 @@ internal sealed class RegisterTable
 
     public IEnumerable<string> NamesIn(int leaf) => _table.InLeaf(leaf).Select(cell => cell.Name);
 
+    /// <inheritdoc cref="OrderedNames.In"/>
+    public IEnumerable<string> NamesIn(NameRange range) => _table.Ordered(name => name).In(range);
+
     public IEnumerable<(string Register, PackedState State)> InLeaf(int leaf) =>
         _table.InLeaf(leaf).Select(cell => (cell.Name, cell.Value.State));
 

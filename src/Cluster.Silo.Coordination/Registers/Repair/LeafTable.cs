@@ -7,6 +7,7 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
     private readonly Dictionary<string, Cell> _cells = new(StringComparer.Ordinal);
     private Cell?[]? _leaves;
     private Cell? _found;
+    private OrderedNames? _ordered;
 
     public int Count => _cells.Count;
 
@@ -24,12 +25,14 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
         ref var first = ref (_leaves ??= new Cell?[MerkleTree.Leaves])[leafOf(name)];
         var cell = new Cell(name) { Next = first };
         _cells.Add(name, cell);
+        _ordered?.Add(name);
         return _found = first = cell;
     }
 
     public void Remove(Cell cell)
     {
         _cells.Remove(cell.Name);
+        _ordered?.Remove(cell.Name);
         ref var link = ref _leaves![leafOf(cell.Name)];
         while (link != cell)
             link = ref link!.Next;
@@ -37,6 +40,10 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
         if (_cells.Count < _cells.Capacity / 8)
             _cells.TrimExcess(_cells.Count * 2);
     }
+
+    /// <summary>The names in order. The first call sorts them, so that a restart does not have to.</summary>
+    /// <param name="nameOf">Gives the part of a name that decides the order. It must be the same in each call.</param>
+    public OrderedNames Ordered(Func<string, ReadOnlySpan<char>> nameOf) => _ordered ??= new OrderedNames(_cells.Keys, nameOf);
 
     public bool HasLeaf(int leaf) => _leaves?[leaf] is not null;
 

@@ -70,11 +70,12 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
     /// <summary>The timestamp of a register's last change; 0 when that is not known.</summary>
     public long ChangedAt(string key) => Table.Find(key)?.ChangedAt ?? (key[0] == strong.Prefix ? strong.ChangedAt(key.AsSpan(1)) : 0);
 
-    /// <summary>All registers whose names begin with a prefix, in no order.</summary>
-    public IEnumerable<KeyValuePair<string, ConvergentState>> All(string prefix) => Table.Cells
-        .Select(cell => cell.Name)
-        .Where(key => key.AsSpan(1).StartsWith(prefix, StringComparison.Ordinal))
-        .Concat(StrongOnly(strong.Names.Where(register => register.StartsWith(prefix, StringComparison.Ordinal))))
+    /// <summary>The registers of a range, in no order.</summary>
+    /// <param name="range">The names.</param>
+    /// <param name="isWanted">Once it rejects a key, it must reject all later names too, because they are not looked at.</param>
+    public IEnumerable<KeyValuePair<string, ConvergentState>> All(NameRange range, Func<string, bool> isWanted) => Table
+        .Ordered(key => key.AsSpan(1)).In(range).TakeWhile(isWanted)
+        .Concat(StrongOnly(strong.NamesIn(range)).TakeWhile(isWanted))
         .Select(key => KeyValuePair.Create(key, this[key]));
 
     public IEnumerable<(string Key, LastWriterWins Value)> ValuesIn(int leaf) => Table.HasLeaf(leaf) ? ValuesOf(Table.InLeaf(leaf)) : [];

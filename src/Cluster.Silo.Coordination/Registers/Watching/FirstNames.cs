@@ -7,6 +7,9 @@ internal sealed class FirstNames(int limit)
 
     private readonly PriorityQueue<string, string> _keys = new(LastFirst);
 
+    /// <summary>Whether the key is among the first so far.</summary>
+    public bool Wants(string key) => _keys.Count < limit || (_keys.TryPeek(out var last, out _) && RegisterKeys.Compare(key, last) < 0);
+
     public void Add(string key)
     {
         if (_keys.Count < limit)

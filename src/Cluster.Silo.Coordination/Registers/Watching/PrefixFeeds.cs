@@ -83,7 +83,7 @@ internal sealed class PrefixFeeds : IDisposable
             _lengths = [.. _lengths.Union([prefix.Length])];
             return feeds[prefix] = new PrefixFeed(
                 Guid.NewGuid(),
-                shard => replicas.Names(first + shard, prefix).Where(name => !ReservedNames.Has(name)),
+                shard => replicas.Names(first + shard, prefix),
                 name => replicas.Peek(first + RegisterShards.Of(name), name));
         }
     }

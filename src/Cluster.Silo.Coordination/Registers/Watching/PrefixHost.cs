@@ -16,7 +16,7 @@ internal interface IPrefixHost : IGrainService
     Task<PrefixNews> AnswerAsync(PrefixQuestion question);
 }
 
-/// <summary>Runs requests off the grain scheduler, because a listing scans many names.</summary>
+/// <summary>Runs requests off the grain scheduler, because a listing can have many names.</summary>
 [Reentrant]
 internal sealed class PrefixHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, PrefixFeeds feeds)
     : GrainService(id, silo, loggers), IPrefixHost

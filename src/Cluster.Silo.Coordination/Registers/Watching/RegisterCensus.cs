@@ -5,6 +5,7 @@ using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Promises;
 using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Registers.Repair;
 
 namespace Cluster.Silo.Registers.Watching;
 
@@ -16,38 +17,11 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
     public static string[] FirstPage(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal).Take(PageNames)];
 
     /// <summary>Returns the next names of a shard's existing registers, including the platform's.</summary>
-    public string[] ReservedNamesIn(int shard, string prefix, string after)
-    {
-        var (names, now) = (new List<string>(), time.GetUtcNow());
-        if (convergent.Members(shard).Contains(hosts.Local))
-        {
-            convergent.Shard(shard).ForEach(prefix, (key, state) =>
-            {
-                if (key.AsSpan(1).SequenceCompareTo(after) > 0 && Exists(state, now))
-                    names.Add(key[1..]);
-            });
-        }
-
-        return FirstPage(names);
-    }
+    public string[] ReservedNamesIn(int shard, string prefix, string after) =>
+        Array.ConvertAll(FirstKeys([shard], new NameRange(prefix, after, HasReserved: true), PageNames), RegisterKeys.NameOf);
 
     /// <summary>Returns the first keys, in order, of this silo's existing registers whose names start with the prefix.</summary>
-    public string[] Names(string prefix, int limit)
-    {
-        var (names, now) = (new FirstNames(limit), time.GetUtcNow());
-        for (var shard = 0; shard < RegisterShards.Count; shard++)
-        {
-            if (!convergent.Members(shard).Contains(hosts.Local))
-                continue;
-            convergent.Shard(shard).ForEach(prefix, (key, state) =>
-            {
-                if (!ReservedNames.Has(key.AsSpan(1)) && Exists(state, now))
-                    names.Add(key);
-            });
-        }
-
-        return names.Take();
-    }
+    public string[] Names(string prefix, int limit) => FirstKeys(Enumerable.Range(0, RegisterShards.Count), new NameRange(prefix), limit);
 
     public async Task<ReplicaViews> InspectAsync(string[] keys)
     {
@@ -65,6 +39,21 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
     /// <summary>The stored value, without any pending promise.</summary>
     private static byte[]? Stored(LastWriterWins value) =>
         value.Version.At == default ? RegisterContent.Of(new Versioned(value.Version.Over, default, value.Value)).Stored : value.Value;
+
+    private string[] FirstKeys(IEnumerable<int> shards, NameRange range, int limit)
+    {
+        var (names, now) = (new FirstNames(limit), time.GetUtcNow());
+        foreach (var shard in shards.Where(shard => convergent.Members(shard).Contains(hosts.Local)))
+        {
+            convergent.Shard(shard).ForEach(range, names.Wants, (key, state) =>
+            {
+                if (Exists(state, now))
+                    names.Add(key);
+            });
+        }
+
+        return names.Take();
+    }
 
     private ReplicaView? Inspect(string key)
     {

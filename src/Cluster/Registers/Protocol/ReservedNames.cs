@@ -33,10 +33,13 @@ internal static class ReservedNames
         [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, SignOuts, .. OfSilos];
 
     /// <summary>Whether a register is the platform's.</summary>
-    public static bool Has(ReadOnlySpan<char> name) => Begins(name, All);
+    public static bool Has(ReadOnlySpan<char> name) => PrefixOf(name) is not null;
+
+    /// <summary>The reserved prefix that a name begins with; null for a user's register.</summary>
+    public static string? PrefixOf(ReadOnlySpan<char> name) => FindPrefix(name, All);
 
     /// <summary>Whether only silos may change the register. The client library also changes the other reserved registers.</summary>
-    public static bool IsOfSilos(ReadOnlySpan<char> name) => Begins(name, OfSilos);
+    public static bool IsOfSilos(ReadOnlySpan<char> name) => FindPrefix(name, OfSilos) is not null;
 
     /// <exception cref="ArgumentException">The register is the platform's.</exception>
     public static void Refuse(string name)
@@ -49,14 +52,14 @@ internal static class ReservedNames
         }
     }
 
-    private static bool Begins(ReadOnlySpan<char> name, string[] prefixes)
+    private static string? FindPrefix(ReadOnlySpan<char> name, string[] prefixes)
     {
         foreach (var prefix in prefixes)
         {
             if (name.StartsWith(prefix, StringComparison.Ordinal))
-                return true;
+                return prefix;
         }
 
-        return false;
+        return null;
     }
 }

@@ -7,7 +7,8 @@ namespace Cluster.Registers.Watching;
 /// Runs one <see cref="PrefixFollower"/>: keeps a long poll open to each silo and performs the reads. No new poll starts while the caller
 /// handles an event, so a slow caller buffers at most one response per silo.
 /// </summary>
-internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider time, string prefix, RegisterDurability durability)
+internal sealed class PrefixWatch<T>(
+    ClusterRegisters registers, PrefixListings listings, TimeProvider time, string prefix, RegisterDurability durability)
 {
     private const int ReadBatchSize = 512;
 
@@ -26,38 +27,63 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
     private readonly long _began = time.GetTimestamp();
     private int _lastGatewayKey = Random.Shared.Next(16);
-    private string? _unavailableReason;
+    private string? _pollFailure;
+    private string? _refusal;
+    private TimeSpan _stuckFor;
+    private bool _wasListed;
+    private bool _isListed;
 
     private TimeSpan Now => time.GetElapsedTime(_began);
 
+    private TimeSpan Timeout => registers.Timeout > MinTimeout ? registers.Timeout : MinTimeout;
+
     public async IAsyncEnumerable<PrefixEvent<T>> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (wasListed, isListed, stuckFor) = (false, false, TimeSpan.Zero);
         while (true)
         {
-            var began = Now;
-            await WaitAsync(cancellationToken).ConfigureAwait(false);
-            var hasListings = await ReceiveAsync().ConfigureAwait(false);
-            var (changes, isRead) = await ReadAsync(cancellationToken).ConfigureAwait(false);
-            var hasProgressed = isRead && (hasListings || _follower.HasQuorums);
-            stuckFor = hasProgressed ? TimeSpan.Zero : stuckFor + (Now - began);
-            foreach (var (name, reply) in changes)
+            var following = _wasListed
+                ? FollowAsync(cancellationToken)
+                : listings.RunAsync(() => FollowAsync(cancellationToken), Timeout, cancellationToken);
+            foreach (var (name, reply) in await following.ConfigureAwait(false))
                 yield return Event(name, reply);
 
-            if (stuckFor >= registers.Timeout && stuckFor >= MinTimeout)
+            if (_follower.IsListed != _isListed)
             {
-                if (!wasListed)
-                    throw NotListed();
-                _follower.Interrupt();
-            }
-
-            if (_follower.IsListed != isListed)
-            {
-                (wasListed, isListed) = (true, !isListed);
-                yield return new PrefixEvent<T>(isListed ? PrefixEventKind.Listed : PrefixEventKind.Interrupted, "", default, default);
+                (_wasListed, _isListed) = (true, !_isListed);
+                yield return new PrefixEvent<T>(_isListed ? PrefixEventKind.Listed : PrefixEventKind.Interrupted, "", default, default);
             }
         }
     }
+
+    /// <summary>Polls and reads until there is an event to report. Returns the registers that have changed.</summary>
+    private async Task<List<(string Name, RegisterReply Reply)>> FollowAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var (began, answers) = (Now, listings.Answers);
+            await WaitAsync(cancellationToken).ConfigureAwait(false);
+            var hasListings = await ReceiveAsync().ConfigureAwait(false);
+            var (changes, readFailure) = await ReadAsync(cancellationToken).ConfigureAwait(false);
+            var hasQuorums = _follower.HasQuorums;
+            if (hasQuorums && readFailure is null)
+                listings.NoteAnswer();
+
+            var hasProgressed = hasListings || hasQuorums || IsOnlyDelayed(answers);
+            _stuckFor = readFailure is null && hasProgressed ? TimeSpan.Zero : _stuckFor + (Now - began);
+            if (_stuckFor >= Timeout)
+            {
+                if (!_wasListed)
+                    throw NotListed(readFailure);
+                _follower.Interrupt();
+            }
+
+            if (changes.Count > 0 || _follower.IsListed != _isListed)
+                return changes;
+        }
+    }
+
+    /// <summary>Whether the silos are only busy: none has refused this new watch, and a majority has answered other watches.</summary>
+    private bool IsOnlyDelayed(long answersBefore) => !_wasListed && _refusal is null && listings.Answers != answersBefore;
 
     /// <summary>Polls each silo that has no poll open, and waits until a response arrives or a read is due.</summary>
     private async Task WaitAsync(CancellationToken cancellationToken)
@@ -90,7 +116,9 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         catch (Exception failure)
         {
             // Orleans reports a silo that is gone, or too old for this call, by exceptions of many types.
-            _unavailableReason = failure.Message;
+            _pollFailure = failure.Message;
+            if (failure is ClusterException and not (ClusterUnreachableException or OutcomeUnknownException))
+                _refusal = failure.Message;
             await Task.Delay(Pause, time).ConfigureAwait(false);
             return null;
         }
@@ -124,15 +152,15 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         return hasListings;
     }
 
-    private async Task<(List<(string Name, RegisterReply Reply)> Changes, bool IsRead)> ReadAsync(CancellationToken cancellationToken)
+    private async Task<(List<(string Name, RegisterReply Reply)> Changes, string? Failure)> ReadAsync(CancellationToken cancellationToken)
     {
-        var (changes, isRead) = (new List<(string, RegisterReply)>(), true);
+        var (changes, failure) = (new List<(string, RegisterReply)>(), (string?)null);
         var ops = _follower.Take(ReadBatchSize, Now).ConvertAll(name => registers.ReadOp(name, durability, null));
         foreach (var (op, reply) in ops.Zip(await registers.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false)))
         {
             if (reply.Kind != RegisterReplyKind.Done)
             {
-                (isRead, _unavailableReason) = (false, reply.Reason ?? $"Register '{op.Name}' could not be read.");
+                failure = reply.Reason ?? $"No majority of the replicas of register '{op.Name}' answered a read in time.";
                 _follower.NotRead(op.Name);
             }
             else if (_follower.Read(op.Name, reply.Version, reply.Value))
@@ -141,9 +169,9 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
             }
         }
 
-        if (!isRead)
+        if (failure is not null)
             await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
-        return (changes, isRead);
+        return (changes, failure);
     }
 
     private PrefixEvent<T> Event(string name, RegisterReply reply)
@@ -160,10 +188,18 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         }
     }
 
-    private QuorumUnreachableException NotListed() => new(
-        $"The registers under '{prefix}' cannot be listed: no majority of their replicas answered. "
-        + $"Start the silos that are down. {_unavailableReason}".TrimEnd(),
-        mayHaveTakenEffect: false);
+    private QuorumUnreachableException NotListed(string? readFailure) => new(
+        $"The registers under '{prefix}' cannot be listed. {readFailure ?? _refusal ?? ExplainMissingMajority()}", mayHaveTakenEffect: false);
+
+    private string ExplainMissingMajority()
+    {
+        var silos = _routes.OrderBy(route => route.Key, StringComparer.Ordinal)
+            .ToLookup(route => route.Value.Failures > 0, route => route.Key == AnySilo ? "any silo" : route.Key);
+        return silos[true].Any()
+            ? $"No answer came from {string.Join(", ", silos[true])}. Check for silos that are down, cut off or overloaded. {_pollFailure}"
+            : $"The silos that run ({string.Join(", ", silos[false])}) do not serve a majority of each register's replicas. "
+                + "Start any silo that is down, and wait until the silos have caught up.";
+    }
 
     private int NextGatewayKey() => _lastGatewayKey = (_lastGatewayKey + 1) % GatewayKeyCount;
 

@@ -115,12 +115,12 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             return (Store[key], Store.ChangedAt(key) is var at and not 0 ? _owner.Time.GetElapsedTime(at) : null, Staleness);
     }
 
-    /// <summary>Visits the registers with a name prefix, in no particular order. Blocks the shard's operations meanwhile.</summary>
-    public void ForEach(string prefix, Action<string, ConvergentState> show)
+    /// <summary>Visits the registers of <see cref="WeakStore.All"/>. Blocks the shard's operations meanwhile.</summary>
+    public void ForEach(NameRange range, Func<string, bool> isWanted, Action<string, ConvergentState> show)
     {
         lock (_gate)
         {
-            foreach (var (key, state) in Store.All(prefix))
+            foreach (var (key, state) in Store.All(range, isWanted))
                 show(key, state);
         }
     }
