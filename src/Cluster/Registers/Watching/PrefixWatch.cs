@@ -189,7 +189,8 @@ internal sealed class PrefixWatch<T>(
     }
 
     private QuorumUnreachableException NotListed(string? readFailure) => new(
-        $"The registers under '{prefix}' cannot be listed. {readFailure ?? _refusal ?? ExplainMissingMajority()}", mayHaveTakenEffect: false);
+        $"The registers under '{prefix}' cannot be listed. {readFailure ?? _refusal ?? ExplainMissingMajority()}",
+        mayHaveTakenEffect: false);
 
     private string ExplainMissingMajority()
     {
