@@ -1,6 +1,7 @@
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
+using Cluster.Silo.Storage;
 
 namespace Cluster.Tests.Longevity;
 
@@ -33,6 +34,25 @@ public sealed class FinishedSagaTests(ITestOutputHelper output)
         await Assert.ThrowsAsync<SagaNotFoundException>(() => saga.GetStatusAsync(Token));
         Assert.Empty(await aging.Client.Sagas.ListAsync(cancellationToken: Token));
         await UntilAsync(aging, async () => await CountPagesAsync(aging) == 0, "the pages are deleted");
+    }
+
+    [LongFact]
+    public async Task Start_OfAnArchivedSaga_NeedsNoGrainStorage()
+    {
+        await using var aging = await AgingCluster.StartAsync(1);
+        await RunAsync(aging, 1);
+        await ArchiveAsync(aging, 1);
+        await using var hide = aging.Get<GrainDatabase>().Source.CreateCommand("ALTER TABLE OrleansStorage RENAME TO Hidden");
+        await hide.ExecuteNonQueryAsync(Token);
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await aging.DeactivateGrainsAsync();
+                return await Record.ExceptionAsync(() => aging.Client.Sagas.Get("loan-0").GetStatusAsync(Token)) is ClusterException;
+            },
+            "the saga's details cannot be read");
+
+        Assert.False((await aging.Client.Sagas.StartAsync("loan", "loan-0", new Loan(0, false), Token)).IsNew);
     }
 
     [LongFact]

@@ -75,8 +75,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     {
         while (true)
         {
-            await LoadAsync(cancellationToken);
-            if (Known is { } known)
+            if ((await LoadAsync(needsDetails: false, cancellationToken) ?? Known) is { } known)
             {
                 CheckKind(known, start);
                 if (parent is not null && known.Parent != parent)
@@ -101,8 +100,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     public async Task<bool?> CheckStartAsync(SagaStart start, CancellationToken cancellationToken)
     {
-        await LoadAsync(cancellationToken);
-        if (Known is { } known)
+        if ((await LoadAsync(needsDetails: false, cancellationToken) ?? Known) is { } known)
         {
             CheckKind(known, start);
             return false;
@@ -196,17 +194,22 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     /// <summary>Loads the record, and drives the saga if it has not settled.</summary>
     /// <exception cref="QuorumUnreachableException">The record cannot be read now.</exception>
-    private async Task LoadAsync(CancellationToken cancellationToken)
+    private async Task LoadAsync(CancellationToken cancellationToken) => await LoadAsync(needsDetails: true, cancellationToken);
+
+    /// <summary>Unless its details are needed, an archived saga is returned instead of loaded, which needs no grain storage.</summary>
+    private async Task<SagaRecord?> LoadAsync(bool needsDetails, CancellationToken cancellationToken)
     {
         _wasCalled = true;
         if (IsCurrent)
-            return;
+            return null;
         using var turn = await SemaphoreTurn.TakeAsync(_loading, cancellationToken);
         if (IsCurrent)
-            return;
+            return null;
         var found = await Register.ReadAsync(cancellationToken: cancellationToken);
         if (_loaded is { IsSettled: true } settled && settled.Incarnation == found.Value?.Incarnation)
-            return;
+            return null;
+        if (!needsDetails && found.Value is { ArchivePage: not null } archived)
+            return archived;
 
         var whole = found.Value?.Migrated() is { } stored
             ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored)
@@ -222,6 +225,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
             _ = ObserveAsync(SettleAsync(_loaded)); // The silo may have crashed between the last write and the index update.
         }
+
+        return null;
     }
 
     private void DeactivateIfUnknown() => this.DeactivateSoon(() => _driver is null && _loaded is null);
