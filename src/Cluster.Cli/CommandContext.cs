@@ -40,9 +40,16 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
     /// <exception cref="CommandFailedException">No AppHost runs (exit code 3).</exception>
     public ControlClient OpenControl() => new(Location.RequireAppHost());
 
-    /// <summary>Connects to the silos.</summary>
+    /// <summary>Connects to the silos, and warns while the connection is open if a store of theirs does not answer.</summary>
     /// <exception cref="CommandFailedException">None could be reached (exit code 3).</exception>
-    public Task<ClusterConnection> ConnectAsync(CancellationToken cancellationToken) =>
+    public async Task<ClusterConnection> ConnectAsync(CancellationToken cancellationToken)
+    {
+        var connection = await ConnectWithoutWarningsAsync(cancellationToken);
+        _ = connection.WarnOfOutagesAsync(warning => WriteWarnings([warning]));
+        return connection;
+    }
+
+    public Task<ClusterConnection> ConnectWithoutWarningsAsync(CancellationToken cancellationToken) =>
         commandLine.ConnectAsync(Location, Verbose ? Terminal.Error : null, cancellationToken);
 
     public void WriteLine(string text = "") => Terminal.Output.WriteLine(text);

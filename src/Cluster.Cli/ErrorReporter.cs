@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Data;
 using System.Text.Json;
 using Cluster.Cli.Json;
 using Cluster.Data;
@@ -44,6 +45,8 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         ClusterException e => (ExitCode.Failed, e.Message),
         ArgumentException e => (ExitCode.Usage, e.Message),
         IOException or UnauthorizedAccessException or InvalidDataException => (ExitCode.Failed, exception.Message),
+        // The silos' database is away. Orleans wraps this if a grain was loading its state.
+        _ when exception.GetBaseException() is DataException lost => (ExitCode.Failed, lost.Message),
         _ => (ExitCode.Failed,
             $"Unexpected {exception.GetType().Name}: "
             + $"{exception.Message} (run again with {GlobalOptions.VerboseName} for the stack trace, and report it)"),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using System.Data.Common;
 using Cluster.Registers;
 using Cluster.Silo.Storage.Log;
@@ -48,7 +49,7 @@ internal sealed class OutageLog([FromKeyedServices(typeof(OutageLog))] ILoggerFa
 
     private static bool IsOutage(Exception? failure) => failure
         is OrleansMessageRejectionException or SiloUnavailableException or TimeoutException or OperationCanceledException
-        or QuorumUnreachableException or OutcomeUnknownException or DbException { IsTransient: true };
+        or QuorumUnreachableException or OutcomeUnknownException or DataException or DbException { IsTransient: true };
 
     private sealed class Logger(ILogger inner, bool isOfLostMessages, TimeProvider time) : ILogger
     {

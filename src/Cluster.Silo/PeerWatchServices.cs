@@ -1,3 +1,4 @@
+using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -5,7 +6,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Silo;
 
-/// <summary>Adds the services that let a majority of silos survive a network partition.</summary>
+/// <summary>Adds the services that let a majority of silos survive a network partition, and report what they cannot reach.</summary>
 internal static class PeerWatchServices
 {
     public static void AddPeerWatch(this IServiceCollection services)
@@ -29,5 +30,6 @@ internal static class PeerWatchServices
         services.AddLifecycleParticipant<QuorumWatch>();
         services.AddSingleton<IQuorumStatus>(provider => provider.GetRequiredService<QuorumWatch>());
         services.AddHealthChecks().AddCheck<QuorumHealthCheck>("quorum", tags: ["ready"]);
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<StorageStatus>());
     }
 }

@@ -82,6 +82,7 @@ public static class ClusterServiceCollectionExtensions
 
             client.Services.AddSingleton(provider => new GrainInterfaceTypeToGrainTypeResolver(
                 new LastKnownGrainTypes(provider.GetRequiredService<IClusterManifestProvider>())));
+            client.Services.AddSingleton<StorageOutage>();
             client.Services.AddSingleton<GatewayConnections>();
             client.Services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<GatewayConnections>());
         });

@@ -22,6 +22,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
     private readonly IAsyncDisposable? _owned;
+    private PeriodicTimer? _outageChecks;
 
     public ClusterConnection(ClusterClient client, IAsyncDisposable? owned = null)
     {
@@ -51,7 +52,10 @@ internal sealed class ClusterConnection : IAsyncDisposable
         try
         {
             await StartAsync(provider, started, timeout + Grace, cancellationToken);
-            return new ClusterConnection(provider.GetRequiredService<ClusterClient>(), new StartedServices(provider, started));
+            return new ClusterConnection(provider.GetRequiredService<ClusterClient>(), new StartedServices(provider, started))
+            {
+                _outageChecks = new PeriodicTimer(TimeSpan.FromSeconds(3)),
+            };
         }
         catch
         {
@@ -60,7 +64,31 @@ internal sealed class ClusterConnection : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _owned?.DisposeAsync() ?? ValueTask.CompletedTask;
+    /// <summary>Warns once of each outage of the silos' storage, because the command may be waiting for it.</summary>
+    public async Task WarnOfOutagesAsync(Action<string> warn)
+    {
+        string? known = null;
+        while (_outageChecks is not null && await _outageChecks.WaitForNextTickAsync())
+        {
+            // If the silos do not answer, the command's own calls report that.
+            var listing = Client.Silos.ListAsync();
+            await ((Task)listing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!listing.IsCompletedSuccessfully)
+                continue;
+
+            var problem = (await listing).Select(silo => silo.StorageProblem).FirstOrDefault(one => one is not null);
+            if (known is null && problem is not null)
+                warn($"This command may have to wait for storage. {problem}");
+
+            known = problem;
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _outageChecks?.Dispose();
+        return _owned?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 
     /// <summary>Writes the client's warnings and errors, for <c>--verbose</c>.</summary>
     private static CallbackLoggerProvider WarningsTo(TextWriter log) => new(LogLevel.Warning, (level, category, message, exception) =>

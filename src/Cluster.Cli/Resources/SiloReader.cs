@@ -11,15 +11,16 @@ internal sealed class SiloReader(CommandContext context) : IAsyncDisposable
     public async Task<(IReadOnlyList<SiloInfo>? Silos, string? Error)> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
         try
         {
-            _connection ??= await context.ConnectAsync(deadline.Token);
+            // Connecting has its own time limit, whose error says whether Redis is the reason.
+            _connection ??= await context.ConnectWithoutWarningsAsync(cancellationToken);
+            deadline.CancelAfter(timeout);
             return (await _connection.Client.Silos.ListAsync(includeDead: false, deadline.Token), null);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, $"no silo answered within {timeout.TotalSeconds:0} s");
+            return (null, $"no silo answered within {timeout.TotalSeconds:0} s.");
         }
         catch (Exception e) when (e is ClusterException or CommandFailedException)
         {

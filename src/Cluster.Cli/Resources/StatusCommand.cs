@@ -10,10 +10,7 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>cluster status</c>: the state of the resources and silos, and what needs attention.</summary>
 internal sealed class StatusCommand : CliCommand
 {
-    /// <summary>
-    /// How long the silos may take to answer before the table is shown without them. It includes starting this process's client, which
-    /// takes seconds on a busy machine.
-    /// </summary>
+    /// <summary>How long the silos may take to answer before the table is shown without them.</summary>
     private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Streams and schedules may not answer without a quorum, which is when the silos' table is needed.</summary>
@@ -76,7 +73,7 @@ internal sealed class StatusCommand : CliCommand
         var resources = control is null ? null : await control.GetResourcesAsync(cancellationToken);
         var (list, error) = await siloList;
         if (control is null && list is null)
-            throw new CommandFailedException(ExitCode.NoCluster, $"Cannot reach the cluster specified by the environment: {error}.");
+            throw new CommandFailedException(ExitCode.NoCluster, $"Cannot reach the cluster specified by the environment: {error}");
 
         var status = new StatusDocument(control is null ? null : AppHostDocument.From(control.Info), resources, list, error);
         if (list is null)

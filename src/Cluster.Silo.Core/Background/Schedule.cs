@@ -9,6 +9,7 @@ namespace Cluster.Silo;
 internal sealed record Schedule(double Seconds, double QuietSeconds, bool IsPerSilo = false)
 {
     public static readonly Schedule Gossip = new(0.5, 5);
+    public static readonly Schedule GrainStorage = new(3, 15);
     public static readonly Schedule LockRecords = new(0.5, 0.5);
     public static readonly Schedule LockStores = new(5, 15);
     public static readonly Schedule Proposers = new(1, 1);

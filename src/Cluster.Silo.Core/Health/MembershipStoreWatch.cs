@@ -1,3 +1,4 @@
+using Cluster.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -27,7 +28,8 @@ internal sealed partial class MembershipStoreWatch(
     IOptions<ClusterSiloOptions> options,
     BackgroundClock clock,
     TimeProvider time,
-    ILogger<MembershipStoreWatch> logger) : BackgroundService
+    ILogger<MembershipStoreWatch> logger,
+    RedisConnection? redis = null) : BackgroundService
 {
     /// <summary>The silo exits after this many consecutive reads without its row. A store being restored may lack it briefly.</summary>
     private const int MaxMisses = 2;
@@ -44,6 +46,9 @@ internal sealed partial class MembershipStoreWatch(
     /// <summary>The time since the last outage ended.</summary>
     public TimeSpan SinceOutage =>
         _outage is not null ? TimeSpan.Zero : Volatile.Read(ref _backAt) is var at and not 0 ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+
+    /// <inheritdoc cref="RedisConnection.SinceFailover"/>
+    public TimeSpan SinceFailover => redis?.SinceFailover ?? TimeSpan.MaxValue;
 
     /// <summary>Whether this silo's row was missing in the last successful read.</summary>
     public bool IsForgotten => _misses > 0;
@@ -95,7 +100,7 @@ internal sealed partial class MembershipStoreWatch(
             var reason = failure is TimeoutException
                 ? $"The last read got no response within {ReadTimeout.TotalSeconds:0} s."
                 : failure.Message;
-            _outage = new Outage(_outage?.Since ?? time.GetTimestamp(), reason);
+            _outage = new Outage(_outage?.Since ?? time.GetTimestamp(), redis is null ? reason : $"{redis.Name}: {reason}");
         }
     }
 

@@ -4,9 +4,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cluster.Silo.Health;
 
-/// <summary>Reports full disks, and whether grain storage and the membership store respond. It looks only while clients ask.</summary>
+/// <summary>Reports full disks, and whether grain storage and the membership store respond.</summary>
 internal sealed class StorageStatus(
-    IEnumerable<GrainDatabase> databases, IEnumerable<IDiskStatus> disks, MembershipStoreWatch membership, TimeProvider time)
+    IEnumerable<GrainDatabase> databases, IEnumerable<IDiskStatus> disks, MembershipStoreWatch membership, BackgroundClock clock,
+    TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(3);
 
@@ -25,7 +26,17 @@ internal sealed class StorageStatus(
     public async Task<string?> GetProblemAsync()
     {
         await StartPing().WaitAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _problem ?? (membership.Current is { } outage ? $"The membership store does not answer: {outage.Reason}" : null);
+        return membership.Current is { } outage ? $"{_problem} The membership store does not answer: {outage.Reason}".Trim() : _problem;
+    }
+
+    /// <summary>A ping takes seconds to find a silent database, and a command such as <c>cluster status</c> asks only once.</summary>
+    protected override async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await clock.WaitAsync(Schedule.GrainStorage, stopping);
+            await StartPing().WaitAsync(stopping);
+        }
     }
 
     /// <summary>Returns a completed task if a ping is running or recent.</summary>

@@ -50,7 +50,10 @@ internal sealed partial class EvictionGuard(
 
         peers.Suspect(silo);
         Report(view);
-        var isCalm = peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
+
+        // An outage that a failover has ended is no sign that a partition is healing, and lock holders cannot wait for the grace period.
+        var isStoreCalm = store.SinceOutage >= Grace || store.SinceFailover < Grace * 2;
+        var isCalm = peers.SinceMinority >= Grace && isStoreCalm;
         return isCalm && view.Outnumbers(suspect) && !MayBeSlow(view, suspect);
     }
 

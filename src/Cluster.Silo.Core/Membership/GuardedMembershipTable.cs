@@ -2,12 +2,23 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
+using StackExchange.Redis;
 
 namespace Cluster.Silo.Membership;
 
 /// <summary>The table as Orleans' voting sees it. A write that the <see cref="EvictionGuard"/> refuses fails like a lost race.</summary>
-internal sealed partial class GuardedMembershipTable(IMembershipTable table, Lazy<EvictionGuard> guard, JoinTurn turn) : IMembershipTable
+internal sealed partial class GuardedMembershipTable(
+    IMembershipTable table, Lazy<EvictionGuard> guard, Lazy<MembershipRepair> repair, JoinTurn turn, TimeProvider time) : IMembershipTable
 {
+    /// <summary>
+    /// A failover of Redis breaks the calls in flight, and Orleans would wait for seconds before it votes again. Repeating a write is safe,
+    /// because it names the table's version.
+    /// </summary>
+    private readonly Retry _failover = new Retry(time, failure => failure is RedisException).Every(TimeSpan.FromMilliseconds(100)) with
+    {
+        Within = TimeSpan.FromSeconds(5),
+    };
+
     /// <summary>
     /// Hands the guarded table to Orleans' membership manager. Replacing the table's own registration would miss a clustering provider that
     /// is added later.
@@ -25,6 +36,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
             return;
         }
 
+        services.AddSingleton<MembershipRepair>();
         services.AddSingleton<JoinTurn>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<JoinTurn>());
         services[services.IndexOf(manager)] = ServiceDescriptor.Singleton(manager.ServiceType, provider =>
@@ -34,13 +46,16 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
             var turn = provider.GetRequiredService<JoinTurn>();
             var guarded = table.GetType().Name == "SystemTargetBasedMembershipTable"
                 ? table
-                : new GuardedMembershipTable(table, new(provider.GetRequiredService<EvictionGuard>), turn);
+                : new GuardedMembershipTable(
+                    table, new(provider.GetRequiredService<EvictionGuard>), new(provider.GetRequiredService<MembershipRepair>), turn,
+                    provider.GetRequiredService<TimeProvider>());
             return ActivatorUtilities.CreateInstance(provider, manager.ImplementationType!, guarded);
         });
     }
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => turn.EndAfterAsync(
-        guard.Value.Allows(entry) ? table.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None) : Task.FromResult(false));
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => turn.EndAfterAsync(_failover.RunAsync(
+        () => guard.Value.Allows(entry) ? table.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None) : Task.FromResult(false),
+        CancellationToken.None));
 
     public Task InitializeMembershipTable(bool tryInitTableVersion) =>
         table.InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
@@ -53,7 +68,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
 
     public Task<MembershipTableData> ReadRow(SiloAddress key) => table.ReadRowAsync(key, CancellationToken.None);
 
-    public Task<MembershipTableData> ReadAll() => table.ReadAllAsync(CancellationToken.None);
+    public Task<MembershipTableData> ReadAll() => _failover.RunAsync(repair.Value.ReadAsync, CancellationToken.None);
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
         turn.EndAfterAsync(table.InsertRowAsync(entry, tableVersion, CancellationToken.None));

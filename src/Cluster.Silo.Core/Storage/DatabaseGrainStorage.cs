@@ -29,7 +29,7 @@ internal sealed class DatabaseGrainStorage(
     {
         var key = Key(stateName, grainId, grainState);
         var payload = options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
-        var written = await Task.Run(
+        var written = await database.RunAsync(
             () => Version(grainState) is { } version ? _rows.UpdateAsync(key, payload, version) : _rows.InsertAsync(key, payload));
         grainState.ETag = ETag(written ?? throw Conflict(key, grainState));
         grainState.RecordExists = true;
@@ -46,10 +46,9 @@ internal sealed class DatabaseGrainStorage(
 
         var key = Key(stateName, grainId, grainState);
         var version = Version(grainState)!.Value;
-        if (await Task.Run(() => _rows.DeleteAsync(key, version)))
-            grainState.ETag = null;
-        else
-            grainState.ETag = ETag(await Task.Run(() => _rows.UpdateAsync(key, null, version)) ?? throw Conflict(key, grainState));
+        grainState.ETag = await database.RunAsync(() => _rows.DeleteAsync(key, version))
+            ? null
+            : ETag(await database.RunAsync(() => _rows.UpdateAsync(key, null, version)) ?? throw Conflict(key, grainState));
         grainState.RecordExists = false;
         grainState.State = Create<T>();
     }
@@ -85,9 +84,7 @@ internal sealed class DatabaseGrainStorage(
     private async Task ReadAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, byte[]? insteadOfLarge)
     {
         var key = Key(stateName, grainId, grainState);
-
-        // The SQLite driver blocks its thread, so run it off the grain scheduler.
-        var stored = await Task.Run(() => _rows.ReadAsync(key, insteadOfLarge));
+        var stored = await database.RunAsync(() => _rows.ReadAsync(key, insteadOfLarge));
         grainState.State = stored?.Payload is { } payload
             ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload))
             : Create<T>();

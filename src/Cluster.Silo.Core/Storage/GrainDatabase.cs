@@ -28,6 +28,9 @@ internal abstract class GrainDatabase(string name)
     /// <summary>Begins a transaction that reads a consistent snapshot without blocking writers.</summary>
     public abstract ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken);
 
+    /// <summary>Runs a read or write off the grain scheduler, because the SQLite driver blocks its thread.</summary>
+    public virtual Task<T> RunAsync<T>(Func<Task<T>> operation) => Task.Run(operation);
+
     public async Task PingAsync(CancellationToken cancellationToken)
     {
         await using var connection = await Source.OpenConnectionAsync(cancellationToken);

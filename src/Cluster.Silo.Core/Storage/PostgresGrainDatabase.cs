@@ -37,6 +37,22 @@ internal sealed class PostgresGrainDatabase(string name, string connectionString
     public override ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken) =>
         connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);
 
+    /// <summary>
+    /// Npgsql's exceptions cannot be sent to a caller, and do not say what was lost. A <see cref="ClusterException"/> would not do, because
+    /// streams and jobs take it for a lasting fault.
+    /// </summary>
+    public override async Task<T> RunAsync<T>(Func<Task<T>> operation)
+    {
+        try
+        {
+            return await base.RunAsync(operation);
+        }
+        catch (NpgsqlException lost) when (lost is { IsTransient: true } and not PostgresException)
+        {
+            throw new DataException($"Grain storage '{Name}' ({Kind}) does not answer: {lost.Message}");
+        }
+    }
+
     public ValueTask DisposeAsync() => _source.DisposeAsync();
 
     private async Task UpgradeOnceAsync(CancellationToken cancellationToken)

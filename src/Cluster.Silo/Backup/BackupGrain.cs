@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using System.IO.Pipelines;
 using Cluster.Backup;
@@ -169,9 +170,11 @@ internal sealed class BackupGrain(
         {
             throw new ClusterException(failure.Message);
         }
-        catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException || BackupHosts.IsLost(failure))
+        catch (Exception failure) when (failure is DbException or DataException or IOException or UnauthorizedAccessException
+            || BackupHosts.IsLost(failure))
         {
-            var what = failure is DbException ? "Grain storage failed" : BackupHosts.IsLost(failure) ? "A silo was lost" : "A disk failed";
+            var what = failure is DbException or DataException ? "Grain storage failed"
+                : BackupHosts.IsLost(failure) ? "A silo was lost" : "A disk failed";
             throw new ClusterException($"{what}, and nothing was changed. {failure.Message}");
         }
         finally

@@ -1,5 +1,6 @@
 using Cluster.Messaging.Hosting;
 using Cluster.Security;
+using Cluster.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -15,16 +16,22 @@ internal sealed partial class ConnectWithinTimeout(
     SecretCheck secret,
     TimeProvider time,
     ILogger<ConnectWithinTimeout> logger,
-    TlsConnections? tls = null) : IClientConnectionRetryFilter
+    TlsConnections? tls = null,
+    RedisConnection? redis = null) : IClientConnectionRetryFilter
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
     private readonly string _clusterId = cluster.Value.ClusterId;
+    private readonly long _began = time.GetTimestamp();
     private long? _firstFailure;
 
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
     {
         if (protocol.Refusal is { } mismatch)
             throw new ClusterException(mismatch);
+
+        // An attempt takes seconds to fail if Redis is silent, so this limit counts from the start.
+        if (redis?.Problem is { } problem && HasExpired(_began))
+            throw new ClusterUnreachableException(problem);
 
         if (_firstFailure is not { } first)
         {
@@ -33,7 +40,7 @@ internal sealed partial class ConnectWithinTimeout(
             LogWaiting(logger, _clusterId, clustering.Source, limit, exception.Message);
         }
 
-        if (!options.Value.WaitsWithoutLimit && time.GetElapsedTime(first) >= options.Value.ConnectTimeout)
+        if (HasExpired(first))
         {
             if ((tls?.Refusal ?? tls?.Stall) is { } refusal)
             {
@@ -54,6 +61,8 @@ internal sealed partial class ConnectWithinTimeout(
         await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
         return true;
     }
+
+    private bool HasExpired(long since) => !options.Value.WaitsWithoutLimit && time.GetElapsedTime(since) >= options.Value.ConnectTimeout;
 
     [LoggerMessage(
         Level = LogLevel.Information, Message = "Waiting {Limit} for cluster '{ClusterId}' (named by {Source}): {Reason}")]

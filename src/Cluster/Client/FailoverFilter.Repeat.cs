@@ -32,6 +32,9 @@ internal sealed partial class FailoverFilter
 
         for (var attempts = 0; ;)
         {
+            if (time.GetElapsedTime(call.Start) >= call.Deadline / 4)
+                outage.Refresh();
+
             var isStarted = running.Count == 0 || _repeats.TryTake();
             if (isStarted)
             {

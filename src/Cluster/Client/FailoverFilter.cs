@@ -20,6 +20,7 @@ namespace Cluster.Client;
 internal sealed partial class FailoverFilter(
     IServiceProvider services,
     GatewayConnections connections,
+    StorageOutage outage,
     ProtocolCheck protocol,
     ClientClustering clustering,
     IOptions<ClientMessagingOptions> messaging,
@@ -54,7 +55,12 @@ internal sealed partial class FailoverFilter(
         var answer = call.Context.Invoke();
         try
         {
-            await answer.WaitAsync(call.Deadline, time).ConfigureAwait(false);
+            await answer.WaitAsync(call.Deadline / 2, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!answer.IsCompleted)
+                outage.Refresh();
+
+            var left = call.Deadline - time.GetElapsedTime(call.Start);
+            await answer.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time).ConfigureAwait(false);
         }
         catch (TimeoutException) when (!answer.IsCompleted || IsOver(call))
         {
@@ -78,10 +84,12 @@ internal sealed partial class FailoverFilter(
                 $"{call} could not be sent: no silo could be reached. {protocol.Refusal ?? failure?.Message}", failure);
         }
 
+        var cause = outage.Problem is { } problem ? $" The silos report: {problem}" : "";
         return failure is null
             ? new OutcomeUnknownException(
-                $"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may still do so.")
-            : new OutcomeUnknownException($"{call} lost its silo or its connection. It may have taken effect. {failure.Message}", failure);
+                $"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may still do so.{cause}")
+            : new OutcomeUnknownException(
+                $"{call} lost its silo or its connection. It may have taken effect. {failure.Message}{cause}", failure);
     }
 
     /// <summary>
