@@ -30,7 +30,7 @@ install_servers() {
   echo "== what the tests use beyond the SDK"
   forbid_skips 'install the package|Install the package|It needs the package|No Chromium|It needs Gnumeric|is not on the PATH'
   local wanted=()
-  command -v redis-server >/dev/null || command -v valkey-server >/dev/null || wanted+=(redis-server)
+  command -v redis-server >/dev/null && command -v redis-cli >/dev/null || wanted+=(redis-server) # It includes Sentinel.
   ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || command -v initdb >/dev/null || wanted+=(postgresql)
   command -v chromium-headless-shell >/dev/null || wanted+=(chromium-headless-shell)
   # The tests start a broker of their own; the service that Debian's package may start beside it does not matter.

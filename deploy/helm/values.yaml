@@ -45,7 +45,7 @@ cli:
   image: "" # creates a pod in which to run the CLI
   tlsSecret: dashboard-tls # its certificate. With access rules, it needs the role operator
 
-# A bundled server is one pod with one volume, without replicas or TLS.
+# Bundled servers have no TLS. Redis is three pods with Sentinels. The others are one pod with one volume each, without failover.
 redis: { bundled: false, image: "redis:7", storage: 1Gi }
 postgres: { bundled: false, image: "postgres:17", storage: 10Gi }
 store: { bundled: false, image: "chrislusf/seaweedfs:4.18", storage: 50Gi }

@@ -19,6 +19,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     private readonly int _port;
     private readonly string? _namespace;
     private Process _server;
+    private bool _isKilled;
 
     private PostgresServer(TemporaryFolder folder, string file, string[] arguments, string address, int port, string? networkNamespace)
     {
@@ -99,13 +100,14 @@ internal sealed class PostgresServer : IAsyncDisposable
         await RunAsync("kill", "-KILL", $"{_server.Id}");
         await _server.WaitForExitAsync();
         _server.Dispose();
+        _isKilled = true;
         NpgsqlConnection.ClearAllPools();
     }
 
     /// <summary>Restarts the server. Retries, because PostgreSQL refuses to start until its old sessions have exited.</summary>
     public async Task RestartAsync()
     {
-        _server = Start(_namespace, _file, _arguments);
+        (_server, _isKilled) = (Start(_namespace, _file, _arguments), false);
         await Eventually.TrueAsync(
             async () =>
             {
@@ -136,7 +138,9 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync();
+        if (!_isKilled)
+            await StopAsync();
+
         _folder.Dispose();
     }
 

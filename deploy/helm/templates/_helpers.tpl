@@ -81,7 +81,8 @@ volumeClaimTemplates:
 {{- define "cluster.redis" -}}
 {{- if .Values.redis.bundled -}}
 - { name: REDIS_PASSWORD, valueFrom: { secretKeyRef: { name: cluster-stores, key: redis-password } } }
-- { name: ConnectionStrings__redis, value: "redis:6379,password=$(REDIS_PASSWORD)" }
+- name: ConnectionStrings__redis
+  value: cluster-redis-0:26379,cluster-redis-1:26379,cluster-redis-2:26379,serviceName=cluster,password=$(REDIS_PASSWORD)
 {{- else -}}
 - { name: ConnectionStrings__redis, valueFrom: { secretKeyRef: { name: cluster-stores, key: redis } } }
 {{- end }}

@@ -1,4 +1,5 @@
 using Cluster.TestKit.Silos;
+using StackExchange.Redis;
 
 namespace Cluster.Faults.Silos;
 
@@ -42,6 +43,31 @@ public sealed class RedisKillTests
         await Eventually.TrueAsync(
             async () => (await client.Silos.ListAsync()).Count(silo => silo.State == "Active") == 3, "a silo can join again");
         Assert.Empty(history.Calls.Where(call => call.Failure is not null).Select(call => call.Failure!.ToString()));
+    }
+
+    [LongestFact]
+    public async Task Redis_ThatLosesItsLastWrites_GetsThemBack_AndTheNextEvictionIsNoticed()
+    {
+        await using var cluster = await NodeCluster.ShippedAsync();
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(cluster.RequireServers().Redis.ConnectionString);
+        await Task.WhenAll(StandingSilos.Names.Select(cluster.StartAsync));
+        var client = await cluster.ConnectAsync(only: "silo-1");
+        var (redis, table) = (connection.GetDatabase(), connection.GetServers()[0].Keys(pattern: "*/members/*").Single());
+        var earlier = await redis.HashGetAllAsync(table);
+        await cluster.Node("silo-3").StopAsync();
+        await ListsAsync("silo-1", "silo-2");
+
+        await redis.HashSetAsync(table, earlier);
+        cluster.Node("silo-2").Kill();
+
+        await ListsAsync("silo-1");
+        Assert.Contains("The membership store has lost changes", cluster.Node("silo-1").Log, StringComparison.Ordinal);
+
+        // Only silo-1 is active in the table.
+        Assert.Single(await redis.HashValuesAsync(table), row => row.ToString().Contains("\"Status\":3", StringComparison.Ordinal));
+
+        Task ListsAsync(params string[] names) =>
+            Eventually.GivesAsync(() => client.Silos.ListAsync(), silos => silos.Select(silo => silo.Name).SequenceEqual(names));
     }
 
     [LongestFact]

@@ -36,6 +36,9 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     public IReadOnlyList<NodeProcess> Nodes => [.. _nodes.Values];
 
+    /// <summary>The Redis servers of <see cref="OnMachinesAsync"/>.</summary>
+    public SentinelGroup Sentinels => _shipped!.Sentinels!;
+
     public NodeProcess Node(string name) => _nodes[name];
 
     /// <summary>Finds a silo by its silo-to-silo port.</summary>
@@ -68,9 +71,9 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>A cluster in the <see cref="ShippedConfiguration"/>, which is the default for fault tests.</summary>
-    public static async Task<NodeCluster> ShippedAsync(SiloNetwork? network = null)
+    public static async Task<NodeCluster> ShippedAsync(SiloNetwork? network = null, string[]? machines = null)
     {
-        var shipped = await ShippedConfiguration.StartAsync(network);
+        var shipped = await ShippedConfiguration.StartAsync(network, machines);
         var cluster = Embedded();
         (cluster._shipped, cluster.Network) = (shipped, network);
         foreach (var (key, value) in shipped.Settings)
@@ -80,14 +83,29 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>Like <see cref="ShippedAsync"/>, with a network namespace per silo and server. Skips the test if unsupported.</summary>
-    public static async Task<NodeCluster> OnHostsAsync(IEnumerable<string> silos)
+    public static Task<NodeCluster> OnHostsAsync(IEnumerable<string> silos) =>
+        InNetworkAsync([.. silos, ShippedConfiguration.RedisHost, ShippedConfiguration.PostgresHost], machines: null);
+
+    /// <summary>The layout of the deployment guide: each silo shares its network namespace with servers.</summary>
+    public static Task<NodeCluster> OnMachinesAsync(string[] silos) => InNetworkAsync(silos, machines: silos);
+
+    /// <summary>Makes a machine of <see cref="OnMachinesAsync"/> silent, and then kills its processes.</summary>
+    public async Task LoseMachineAsync(string silo)
     {
-        var (network, reason) =
-            await SiloNetwork.TryCreateAsync([.. silos, ShippedConfiguration.RedisHost, ShippedConfiguration.PostgresHost]);
+        await Network!.SetLinkAsync(silo, isUp: false);
+        Node(silo).Kill();
+        Sentinels.Kill(silo);
+        if (_shipped!.Postgres!.ConnectionString.StartsWith($"Host={Network.AddressOf(silo)};", StringComparison.Ordinal))
+            await _shipped.Postgres.KillAsync();
+    }
+
+    private static async Task<NodeCluster> InNetworkAsync(string[] hosts, string[]? machines)
+    {
+        var (network, reason) = await SiloNetwork.TryCreateAsync(hosts);
         Assert.SkipWhen(network is null, reason);
         try
         {
-            return await ShippedAsync(network);
+            return await ShippedAsync(network, machines);
         }
         catch
         {

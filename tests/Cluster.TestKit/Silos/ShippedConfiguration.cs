@@ -24,13 +24,20 @@ internal sealed class ShippedConfiguration : IAsyncDisposable
 
     public string SiloCertificate => _folder.File("silo.pem");
 
-    public static async Task<ShippedConfiguration> StartAsync(SiloNetwork? network = null)
+    /// <summary>The Redis servers on the silos' machines, or null if there is a single server.</summary>
+    public SentinelGroup? Sentinels { get; private set; }
+
+    public PostgresServer? Postgres => _postgres;
+
+    /// <param name="network">The network, or null for loopback.</param>
+    /// <param name="machines">The hosts that each get a Redis with a Sentinel. The first gets PostgreSQL too.</param>
+    public static async Task<ShippedConfiguration> StartAsync(SiloNetwork? network = null, string[]? machines = null)
     {
         var shipped = new ShippedConfiguration();
         try
         {
             shipped.IssueCertificates();
-            await shipped.StartServersAsync(network);
+            await (machines is null ? shipped.StartServersAsync(network) : shipped.StartOnMachinesAsync(network!, machines));
             return shipped;
         }
         catch
@@ -51,6 +58,7 @@ internal sealed class ShippedConfiguration : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await (_redis?.DisposeAsync() ?? ValueTask.CompletedTask);
+        Sentinels?.Dispose();
         await (_postgres?.DisposeAsync() ?? ValueTask.CompletedTask);
         _folder.Dispose();
     }
@@ -66,9 +74,22 @@ internal sealed class ShippedConfiguration : IAsyncDisposable
             return;
         }
 
-        Use("Clustering", "Redis", "redis", _redis.ConnectionString);
-        Use("Reminders", "Redis", "redis", _redis.ConnectionString);
-        Use("GrainStorage:Default", "PostgresDatabase", "grains", _postgres.ConnectionString);
+        Use(_redis.ConnectionString, _postgres);
+    }
+
+    private async Task StartOnMachinesAsync(SiloNetwork network, string[] machines)
+    {
+        Sentinels = new SentinelGroup(network, machines);
+        _postgres = await PostgresServer.TryStartInAsync(network.NamespaceOf(machines[0]), network.AddressOf(machines[0]));
+        Assert.SkipWhen(_postgres is null, PostgresServer.WhyNot);
+        Use(Sentinels.ConnectionString, _postgres);
+    }
+
+    private void Use(string redis, PostgresServer postgres)
+    {
+        Use("Clustering", "Redis", "redis", redis);
+        Use("Reminders", "Redis", "redis", redis);
+        Use("GrainStorage:Default", "PostgresDatabase", "grains", postgres.ConnectionString);
     }
 
     private void Use(string section, string provider, string key, string connectionString)

@@ -62,6 +62,9 @@ internal sealed class SiloNetwork : IDisposable
     /// <summary>Heals all network partitions.</summary>
     public Task HealAsync() => Task.WhenAll(_hosts.Select(host => FilterAsync(host, $"flush chain {Chain}")));
 
+    /// <summary>Takes a host's link down or up. A host without it is silent to all others, and to clients.</summary>
+    public Task SetLinkAsync(string host, bool isUp) => RunAsync(Inside(host, $"link set eth0 {(isUp ? "up" : "down")}"));
+
     /// <summary>Gives a host a new address, like a recreated pod. The old address stops responding.</summary>
     public async Task ReaddressAsync(string host)
     {
