@@ -5,6 +5,7 @@ namespace Cluster.Silo.Registers.Repair;
 internal sealed class LeafTable<T>(Func<string, int> leafOf)
 {
     private readonly Dictionary<string, Cell> _cells = new(StringComparer.Ordinal);
+    private readonly Queue<(string Name, bool IsAdded)> _unordered = new();
     private Cell?[]? _leaves;
     private Cell? _found;
     private OrderedNames? _ordered;
@@ -25,14 +26,14 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
         ref var first = ref (_leaves ??= new Cell?[MerkleTree.Leaves])[leafOf(name)];
         var cell = new Cell(name) { Next = first };
         _cells.Add(name, cell);
-        _ordered?.Add(name);
+        NoteForOrder(name, isAdded: true);
         return _found = first = cell;
     }
 
     public void Remove(Cell cell)
     {
         _cells.Remove(cell.Name);
-        _ordered?.Remove(cell.Name);
+        NoteForOrder(cell.Name, isAdded: false);
         ref var link = ref _leaves![leafOf(cell.Name)];
         while (link != cell)
             link = ref link!.Next;
@@ -41,9 +42,21 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
             _cells.TrimExcess(_cells.Count * 2);
     }
 
-    /// <summary>The names in order. The first call sorts them, so that a restart does not have to.</summary>
+    /// <summary>The names in order. This call does the sorting, so that neither a write nor a restart has to.</summary>
     /// <param name="nameOf">Gives the part of a name that decides the order. It must be the same in each call.</param>
-    public OrderedNames Ordered(Func<string, ReadOnlySpan<char>> nameOf) => _ordered ??= new OrderedNames(_cells.Keys, nameOf);
+    public OrderedNames Ordered(Func<string, ReadOnlySpan<char>> nameOf)
+    {
+        _ordered ??= new OrderedNames(_cells.Keys, nameOf);
+        while (_unordered.TryDequeue(out var change))
+        {
+            if (change.IsAdded)
+                _ordered.Add(change.Name);
+            else
+                _ordered.Remove(change.Name);
+        }
+
+        return _ordered;
+    }
 
     public bool HasLeaf(int leaf) => _leaves?[leaf] is not null;
 
@@ -53,6 +66,21 @@ internal sealed class LeafTable<T>(Func<string, int> leafOf)
     {
         for (var cell = first; cell is not null; cell = cell.Next)
             yield return cell;
+    }
+
+    private void NoteForOrder(string name, bool isAdded)
+    {
+        if (_ordered is null)
+            return;
+        _unordered.Enqueue((name, isAdded));
+
+        // Sorting all names again now costs less than applying the changes, and there may never be another listing.
+        if (_unordered.Count > Count / 4)
+        {
+            _ordered = null;
+            _unordered.Clear();
+            _unordered.TrimExcess();
+        }
     }
 
     internal sealed class Cell(string name)

@@ -38,6 +38,27 @@ public sealed class OrderedNamesTests
     }
 
     [Fact]
+    public void Write_AfterAListing_ComparesNoNames_AndTheNextListingSortsOnlyItsName()
+    {
+        var (table, looks) = (new LeafTable<int>(name => name.Length), 0);
+        Enumerable.Range(0, 10_000).ToList().ForEach(number => table.Add($"old/{number}"));
+        table.Ordered(NameOf);
+
+        looks = 0;
+        table.Add("new/a");
+        table.Remove(table.Add("new/b"));
+        Assert.Equal(0, looks);
+        Assert.Equal(["new/a"], table.Ordered(NameOf).In(new NameRange("new/")));
+        Assert.InRange(looks, 1, 2 * MaxSearchWork);
+
+        ReadOnlySpan<char> NameOf(string name)
+        {
+            looks++;
+            return name;
+        }
+    }
+
+    [Fact]
     public void Listing_WhileKeysComeAndGo_MatchesAScan()
     {
         var random = new Random(1);
