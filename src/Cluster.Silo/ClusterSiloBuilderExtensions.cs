@@ -74,8 +74,6 @@ public static class ClusterSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         OutageLog.AddTo(services);
 
-        services.AddDefaults<ClusterDataOptions, IServiceProvider>(
-            (data, _) => data.MemoryBytes = ContainerDefaults.DataMemory(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         services.AddRedisConnections(builder.Configuration);
         var hasTls = services.AddTls(builder.Configuration, isSilo: true);
         builder.AddAccessRules(hasTls);

@@ -62,8 +62,14 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
     private readonly int[] _ends = new int[2 * rows];
     private readonly char[] _text = new char[ColumnCounter.ShortField];
     private int _count;
+    private long _stringBytes;
 
     public bool HasStrings => hasStrings;
+
+    public int Vertices => _integers.Count + _strings.Count;
+
+    /// <summary>The <see cref="VertexTable.Bytes"/> of the vertices so far.</summary>
+    public long VertexBytes => VertexTable.BytesPerVertex * Vertices + _stringBytes;
 
     /// <summary>In a bipartite graph, the end whose IDs are negated: 0 for the source, 1 for the target. IDs must be positive.</summary>
     public int? SecondSide { get; init; }
@@ -142,7 +148,10 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
         if (_strings.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(id, out var number))
             return number;
         var text = id.ToString();
-        return id.IsEmpty || settings.Missing?.Contains(text) == true ? -1 : _strings[text] = _strings.Count;
+        if (id.IsEmpty || settings.Missing?.Contains(text) == true)
+            return -1;
+        _stringBytes += 24 + 2L * id.Length;
+        return _strings[text] = _strings.Count;
     }
 
     // The hash of a long is the XOR of its halves, so IDs that pack two coordinates would collide by the thousand.

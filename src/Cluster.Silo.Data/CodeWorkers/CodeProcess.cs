@@ -28,16 +28,11 @@ internal sealed class CodeProcess : IDisposable
     private readonly TaskCompletionSource<ICodeWorker> _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<string> _report = [];
     private readonly Process _process;
-    private readonly long _memoryBytes;
     private volatile bool _tookTooMuch;
 
-    /// <param name="settings">Describes the silo.</param>
-    /// <param name="memoryBytes">The memory of all the silo's code workers.</param>
     /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
-    public CodeProcess(WorkerSettings settings, long memoryBytes)
+    public CodeProcess(WorkerSettings settings)
     {
-        // The rest is for the runtime and native libraries.
-        var heapBytes = Math.Max(memoryBytes / 2, memoryBytes - Math.Max(128L << 20, memoryBytes / 8));
         var program = Environment.ProcessPath!;
         var isHosted = Path.GetFileNameWithoutExtension(program).Equals("dotnet", StringComparison.OrdinalIgnoreCase);
         var start = new ProcessStartInfo(program, isHosted ? [Assembly.GetEntryAssembly()!.Location, "--code-worker"] : ["--code-worker"])
@@ -47,11 +42,11 @@ internal sealed class CodeProcess : IDisposable
             CreateNoWindow = true,
         };
         start.Environment[StartupHook.Variable] = typeof(StartupHook).Assembly.GetName().Name;
-        start.Environment["DOTNET_GCHeapHardLimit"] = heapBytes.ToString("X", CultureInfo.InvariantCulture);
+        start.Environment["DOTNET_GCHeapHardLimit"] = MemoryShares.Current.WorkerHeap.ToString("X", CultureInfo.InvariantCulture);
         if (MissingCultures.Warning is not null)
             start.Environment["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1";
 
-        (Key, _memoryBytes) = (settings.Key, memoryBytes);
+        Key = settings.Key;
         _process = Process.Start(start)!;
         Ended = Task.Run(() => RunAsync(settings));
     }
@@ -133,8 +128,8 @@ internal sealed class CodeProcess : IDisposable
         if (_tookTooMuch || report.Contains(OutOfMemory, StringComparison.Ordinal))
         {
             var stack = string.Concat(_report.Where(line => line.StartsWith("at ", StringComparison.Ordinal)).Select(line => $"\n{line}"));
-            return $"It ran out of memory, of which all uploaded code has {_memoryBytes >> 20:N0} MiB on this silo. Keep less in keys, "
-                + $"groups and state, add silos, or give each silo more memory.{stack}";
+            return $"It ran out of memory, of which uploaded code has {MemoryShares.Current.WorkerHeap >> 20:N0} MiB on this silo. "
+                + $"Keep less in keys, groups and state, add silos, or give each silo more memory.{stack}";
         }
 
         if (report.Length > 0)

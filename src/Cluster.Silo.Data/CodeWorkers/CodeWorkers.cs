@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Linq.Expressions;
+using Cluster.Shared;
 using Cluster.Silo.Data.Uploads;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -26,6 +27,7 @@ internal sealed class CodeWorkers(
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
 
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+    private static readonly ContainerMemory? Container = ContainerMemory.Find();
     private readonly Lock _gate = new();
     private readonly Suspects _suspects = new(time);
     private readonly List<Worker> _workers = [];
@@ -98,12 +100,15 @@ internal sealed class CodeWorkers(
 
     private static string Describe(IEnumerable<CodeWork> works) => string.Join(", ", works.Select(work => $"the {work.Kind} {work.Name}"));
 
+    /// <summary>Workers may take what the silo and the queries leave. Kubernetes kills all processes of a full container.</summary>
+    private static bool IsContainerFull() => Container?.Free() < Container?.Limit / 16;
+
     private Worker Start(string group, bool isShared)
     {
         Worker worker;
         try
         {
-            var process = new CodeProcess(setup!.CreateSettings(), setup.MemoryBytes);
+            var process = new CodeProcess(setup!.CreateSettings());
             worker = new Worker(process, group, isShared ? IdleTimeout : SuspectsIdleTimeout);
         }
         catch (Win32Exception e)
@@ -176,7 +181,7 @@ internal sealed class CodeWorkers(
 
                 var (busy, idle) = (live.FindAll(worker => worker.Uses.Count > 0), live.FindAll(worker => worker.Uses.Count == 0));
                 var sizes = live.ToDictionary(worker => worker, worker => worker.Process.MeasureMemory());
-                var isFull = sizes.Values.Sum() > setup!.MemoryBytes;
+                var isFull = sizes.Values.Sum() > MemoryShares.Current.CodeWorkers || IsContainerFull();
                 foreach (var worker in idle.Where(worker => isFull || time.GetElapsedTime(worker.UsedAt) > worker.IdleTimeout))
                     worker.Process.Retire();
 

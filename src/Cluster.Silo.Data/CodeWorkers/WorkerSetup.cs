@@ -48,9 +48,6 @@ internal sealed class WorkerSetup(IServiceProvider services, IConfiguration conf
 
     public string SiloName => silo.Name;
 
-    /// <summary>The memory that all code workers of this silo may use together.</summary>
-    public long MemoryBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
-
     public static void AddTo(ISiloBuilder builder)
     {
         builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<WorkerSetup>(services, builder.Configuration));

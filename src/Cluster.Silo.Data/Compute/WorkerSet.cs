@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Compute;
@@ -13,7 +14,7 @@ namespace Cluster.Silo.Compute;
 internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool replacesStuck = false) : IDisposable
 {
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
-    private readonly BlockingCollection<Action> _queue = [];
+    private readonly BlockingCollection<StrongBox<Action?>> _queue = [];
     private readonly Lock _gate = new();
     private readonly int _count = options.Value.Workers;
     private int _started;
@@ -49,7 +50,7 @@ internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool repla
                 done.SetException(e);
             }
         };
-        _queue.Add(step, CancellationToken.None);
+        _queue.Add(new(step), CancellationToken.None);
         StartOneMore();
         return done.Task;
     }
@@ -65,6 +66,10 @@ internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool repla
     /// <summary>Stops accepting work. Queued work still runs.</summary>
     public void Dispose() => _queue.CompleteAdding();
 
+    /// <summary>An idle thread still refers to its last step, which would keep the outputs of a whole job in memory.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void Run(StrongBox<Action?> step) => Interlocked.Exchange(ref step.Value, null)!();
+
     private void StartOneMore()
     {
         lock (_gate)
@@ -76,7 +81,7 @@ internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool repla
         }
     }
 
-    private void Start(IEnumerable<Action> steps) =>
+    private void Start(IEnumerable<StrongBox<Action?>> steps) =>
         new Thread(() => Work(steps)) { Name = $"cluster-data-{++_started}", IsBackground = true }.Start();
 
     private async Task ReplaceStuckAsync()
@@ -96,7 +101,7 @@ internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool repla
         }
     }
 
-    private IEnumerable<Action> TakeWhileBusy()
+    private IEnumerable<StrongBox<Action?>> TakeWhileBusy()
     {
         while (_queue.TryTake(out var step, StuckAfter))
             yield return step;
@@ -105,13 +110,13 @@ internal sealed class WorkerSet(IOptions<ClusterDataOptions> options, bool repla
             _started--;
     }
 
-    private void Work(IEnumerable<Action> steps)
+    private void Work(IEnumerable<StrongBox<Action?>> steps)
     {
-        foreach (var work in steps)
+        foreach (var step in steps)
         {
             Interlocked.Increment(ref _taken);
             using var culture = new CultureScope(CultureInfo.InvariantCulture);
-            work();
+            Run(step);
         }
     }
 }

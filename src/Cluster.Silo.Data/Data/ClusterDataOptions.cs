@@ -9,6 +9,7 @@ public sealed class ClusterDataOptions
     public const string SectionName = "Cluster:Data";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
+    private long? _tableBytes;
 
     /// <summary>
     /// Gets or sets how many map, merge and write steps run concurrently on this silo. 1 to 1,024; the default is one per core.
@@ -31,17 +32,22 @@ public sealed class ClusterDataOptions
 
     /// <summary>
     /// Gets or sets the memory limit for map outputs, reduce outputs and shuffle buffers, in bytes. Data beyond the limit is spilled to
-    /// disk. 16 MiB to 1 TiB; the default is 1 GiB or a third of the memory available to the process, whichever is less.
+    /// disk. 16 MiB to 1 TiB; the default is an eighth of a container's memory, and at most 1 GiB.
     /// </summary>
     [Range(16d * (1 << 20), 1024d * (1 << 30), ErrorMessage = OutOfRange)]
-    public long MemoryBytes { get; set; } = 1L << 30;
+    public long MemoryBytes { get; set; } = MemoryShares.Current.TaskOutputs;
 
     /// <summary>
     /// Gets or sets the memory limit for the table of one running map or reduce task, in bytes. At the limit, a map task flushes its pairs
-    /// and a reduce task writes a sorted run. 1 MiB to 1 GiB; the default is 256 MiB.
+    /// and a reduce task writes a sorted run. 1 MiB to 1 GiB; the default is an eighth of a container's memory divided by
+    /// <see cref="Workers"/>, and at most 256 MiB.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
-    public long TableBytes { get; set; } = 256L << 20;
+    public long TableBytes
+    {
+        get => _tableBytes ?? MemoryShares.Current.Table(Workers);
+        set => _tableBytes = value;
+    }
 
     /// <summary>
     /// Gets or sets the maximum length of an input line, in bytes. A longer line fails the job. 64 KiB to 1 GiB; the default is 256 MiB.

@@ -32,6 +32,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddMetrics();
         builder.AddClusterFiles();
         services.AddSingleton<WorkerSet>();
+        services.AddSingleton(provider => new MemoryWatch(provider.GetRequiredService<ILocalSiloDetails>().Name, MemoryShares.Current));
         services.AddSingleton<WorkFolder>();
         services.AddSingleton<BlockMemory>();
         services.AddSingleton<BlockStore>();

@@ -70,15 +70,23 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     public string PlaceOf(int chunk, int row) => Source.PlaceOf(Source.Parts[Chunks[chunk][0]].FirstRow + row);
 
     /// <summary>Reads the vertices of a chunk's rows. Returns null if they must be read as strings.</summary>
-    public EdgeRows? Read(int chunk, CancellationToken cancellationToken)
+    public EdgeRows? Read(int chunk, long maxBytes, CancellationToken cancellationToken)
     {
         var edges = new EdgeCollector(PartsOf(chunk, cancellationToken).Sum(part => part.Range.Rows), HasStrings, Source.Settings)
         {
             SecondSide = Declared is { Header.IsBipartite: true } ? (From < To ? 1 : 0) : null,
         };
-        return PartsOf(chunk, cancellationToken).All(part => VertexFields.TryRead(Source.Files[part.File], part.Range, [From, To], edges))
-            ? edges.Complete(IsUndirected)
-            : null;
+        foreach (var part in PartsOf(chunk, cancellationToken))
+        {
+            if (!VertexFields.TryRead(Source.Files[part.File], part.Range, [From, To], edges))
+                return null;
+
+            // One chunk of long IDs can fill the heap.
+            if (edges.VertexBytes > maxBytes)
+                throw FoundVertices.TooMany(edges.Vertices, maxBytes);
+        }
+
+        return edges.Complete(IsUndirected);
     }
 
     /// <summary>Profiles the weight column of a part, to detect its number format.</summary>

@@ -9,7 +9,7 @@ internal abstract record ChunkWork(EdgeTable Table) : Work
 {
     protected EdgeRows? RowsOf(int chunk, TrainingMemory memory, CancellationToken cancellationToken) => memory.Services.Blocks.Get(
         new BlockKey(memory.Id, Table.HasStrings ? 1 : 0, chunk),
-        () => Tuple.Create(Table.Read(chunk, cancellationToken)),
+        () => Tuple.Create(Table.Read(chunk, Math.Min(GraphLoader.MaxVertexBytes, memory.Services.Options.MemoryBytes), cancellationToken)),
         read => read.Item1 is { } rows ? rows.Vertices.Bytes + 8L * rows.Count : 1).Item1;
 }
 

@@ -12,10 +12,10 @@ public sealed class ClusterLearningOptions
 
     /// <summary>
     /// Gets or sets the memory limit for cached training tables, in bytes. Data that does not fit is reread from its files in each round.
-    /// 16 MiB to 1 TiB; the default is an eighth of the available memory, and at least 256 MiB.
+    /// 16 MiB to 1 TiB; the default is about an eighth of the silo's memory.
     /// </summary>
     [Range(16d * (1 << 20), 1024d * (1 << 30), ErrorMessage = OutOfRange)]
-    public long MemoryBytes { get; set; } = Math.Max(256L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+    public long MemoryBytes { get; set; } = MemoryShares.Current.Training;
 
     /// <summary>
     /// Gets or sets the size of the blocks in which a silo reads a file, in bytes. A table of one block is processed by one silo. 1 KiB to
@@ -33,8 +33,8 @@ public sealed class ClusterLearningOptions
 
     /// <summary>
     /// Gets or sets the maximum size of a trained model, in bytes. The silo that drives a training run needs up to ten times the model's
-    /// size in memory. 1 MiB to 1 GiB; the default is 1 GiB.
+    /// size in memory. 1 MiB to 1 GiB; the default is a tenth of the silo's heap, and at most 1 GiB.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
-    public int ModelBytes { get; set; } = 1 << 30;
+    public int ModelBytes { get; set; } = (int)Math.Min(1 << 30, MemoryShares.Current.Heap / 10);
 }

@@ -23,20 +23,23 @@ public sealed class ClusterSqlOptions
     /// </summary>
     public bool KeepWorker { get; set; }
 
-    /// <summary>Gets or sets how many queries run concurrently on this silo. Additional queries wait. 1 to 64; the default is 4.</summary>
+    /// <summary>
+    /// Gets or sets how many queries run concurrently on this silo. Additional queries wait. 1 to 64; the default is one for each GiB of
+    /// the silo's memory, from 2 to 4.
+    /// </summary>
     [Range(1, 64, ErrorMessage = OutOfRange)]
-    public int Queries { get; set; } = 4;
+    public int Queries { get; set; } = MemoryShares.Current.Queries;
 
     /// <summary>Gets or sets how many threads a query may use. 1 to 1,024; the default is one per core.</summary>
     [Range(1, 1024, ErrorMessage = OutOfRange)]
     public int Threads { get; set; } = Environment.ProcessorCount;
 
     /// <summary>
-    /// Gets or sets the memory limit for one query's data, in bytes. 64 MiB to 1 TiB; the default is a sixteenth of the available memory,
-    /// and at least 256 MiB.
+    /// Gets or sets the memory limit for one query's data, in bytes. 64 MiB to 1 TiB; the default is a quarter of the silo's memory,
+    /// divided by the default of <see cref="Queries"/>.
     /// </summary>
     [Range(64d * (1 << 20), 1024d * (1 << 30), ErrorMessage = OutOfRange)]
-    public long MemoryBytes { get; set; } = Math.Max(256L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16);
+    public long MemoryBytes { get; set; } = MemoryShares.Current.Query;
 
     /// <summary>
     /// Gets or sets how many bytes one query may spill to the system's temporary folder when its data exceeds the memory limit. Up to 16
@@ -54,10 +57,10 @@ public sealed class ClusterSqlOptions
 
     /// <summary>
     /// Gets or sets the maximum size of a result, in bytes. Both the silo and the caller hold the result in memory. 1 MiB to 1 GiB; the
-    /// default is 256 MiB.
+    /// default is an eighth of a container's memory, and at most 256 MiB.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
-    public int MaxResultBytes { get; set; } = 256 << 20;
+    public int MaxResultBytes { get; set; } = (int)MemoryShares.Current.Buffer;
 
     /// <summary>
     /// Gets or sets the size, in bytes, at which a table is split across silos. Up to 16 TiB. A query gets a silo for each quarter of it.

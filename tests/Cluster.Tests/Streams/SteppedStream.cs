@@ -12,6 +12,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 {
     private readonly Dictionary<string, byte[]> _documents = [];
     private readonly SimulatedEvents _events;
+    private readonly StreamRules _rules;
     private StreamCode _code;
     private StreamPlan? _plan;
     private StreamMember _member = null!;
@@ -23,8 +24,13 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     private long _now = new DateTime(2026, 1, 1).Ticks;
 
     public SteppedStream(SimulatedEvents events, params Node[] outputs)
+        : this(events, StreamRules.Standard, outputs)
     {
-        (_events, _code) = (events, CodeOf(outputs));
+    }
+
+    public SteppedStream(SimulatedEvents events, StreamRules rules, params Node[] outputs)
+    {
+        (_events, _rules, _code) = (events, rules, CodeOf(outputs));
         Restart();
     }
 
@@ -52,7 +58,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     {
         var record = JsonSerializer.Deserialize<StreamRecord>(_stored)!;
         _code = outputs.Length > 0 ? CodeOf(outputs) : _code;
-        (_member, _sinks) = (new StreamMember(_code, _events, this, () => _now, StreamRules.Standard), new StreamSinks(_code, _events));
+        (_member, _sinks) = (new StreamMember(_code, _events, this, () => _now, _rules), new StreamSinks(_code, _events));
         _driver = new StreamDriver(change?.Invoke(record) ?? record, this, StreamRules.Standard);
         _driving = Task.Run(() => Task.FromResult(_driver.RunAsync())).Result;
     }

@@ -6,7 +6,6 @@ using System.Text;
 using System.Text.Json;
 using Cluster.Client;
 using Cluster.Silo.Files;
-using Cluster.Silo.Membership;
 using Cluster.Silo.Security;
 using Cluster.Silo.Streams;
 using Cluster.Silo.Streams.Inputs.Pushed;
@@ -29,8 +28,6 @@ internal static class WorkerProgram
     /// <summary>Leaves room for the report when the heap is full.</summary>
     private static byte[]? _reserve = new byte[1 << 20];
 
-    private static long HeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     /// <summary>Never returns.</summary>
     public static void Run()
     {
@@ -42,6 +39,7 @@ internal static class WorkerProgram
             // A signal to the process group must not end the worker while its silo still drains.
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal => signal.Cancel = true);
+            MemoryShares.Current = MemoryShares.Current with { IsWorker = true };
             EndWhenMemoryEnds();
             _ = Task.Run(() => ServeAsync(JsonSerializer.Deserialize<WorkerSettings>(line)!));
             input.ReadToEnd();
@@ -103,8 +101,13 @@ internal static class WorkerProgram
         // The data slices expect Orleans' exceptions, and repeat calls themselves.
         services.Remove(services.Single(service => !service.IsKeyedService && service.ImplementationType == typeof(FailoverFilter)));
         var silo = new Builder(services, configuration);
-        silo.AddClusterData(data => data.MemoryBytes = Math.Min(data.MemoryBytes, ContainerDefaults.DataMemory(HeapBytes)));
-        silo.AddClusterLearning().AddClusterSql().AddPushedEvents().AddStreams();
+
+        // The options are those of the silo, whose heap is larger.
+        var shares = MemoryShares.Current;
+        silo.AddClusterData(data => data.MemoryBytes = Math.Min(data.MemoryBytes, shares.TaskOutputs));
+        silo.AddClusterData(data => data.TableBytes = Math.Min(data.TableBytes, shares.Table(data.Workers)));
+        silo.AddClusterLearning(learning => learning.MemoryBytes = Math.Min(learning.MemoryBytes, shares.Data / 4 * 3));
+        silo.AddClusterSql().AddPushedEvents().AddStreams();
         foreach (var package in settings.Packages)
             Type.GetType(package[0], throwOnError: true)!.GetMethod(package[1])!.Invoke(null, [silo]);
 

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Data.Blocks;
 /// <summary>The shared memory budget of a silo's blocks. Thread-safe.</summary>
 internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
 {
-    private const long MaxGarbage = 192 << 20;
+    private static readonly long MaxGarbage = Math.Min(192 << 20, MemoryShares.Current.Data / 3);
     private readonly long _limit = options.Value.MemoryBytes;
     private long _used;
     private long _leastHeap;

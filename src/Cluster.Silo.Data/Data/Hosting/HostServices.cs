@@ -17,6 +17,7 @@ internal sealed class HostServices(
     WorkerSet workers,
     BlockStore blocks,
     KeyTablePool tables,
+    MemoryWatch memory,
     SiloCalls<IPartitionHost> hosts,
     DataTelemetry telemetry,
     FileGuard files,
@@ -36,6 +37,8 @@ internal sealed class HostServices(
     public BlockStore Blocks { get; } = blocks;
 
     public KeyTablePool Tables { get; } = tables;
+
+    public MemoryWatch Memory { get; } = memory;
 
     public SiloCalls<IPartitionHost> Hosts { get; } = hosts;
 

@@ -14,6 +14,7 @@ namespace Cluster.Silo.Data.Hosting;
 /// <summary>This silo's share of a job. Runs on the partition host's scheduler; heavy steps go to the workers.</summary>
 internal sealed class HostedJob : IDisposable
 {
+    private const string MemoryRemedy = "Keep less in one item, key or group, run fewer jobs at once";
     private readonly Dictionary<TaskAttempt, HostedTask> _tasks = [];
     private readonly Dictionary<TaskId, TaskOutput> _outputs = [];
     private readonly List<Task> _runs = [];
@@ -157,6 +158,19 @@ internal sealed class HostedJob : IDisposable
         await reduce.RunAsync();
     }
 
+    private async Task<TaskState> RunStageAsync(HostedTask task)
+    {
+        await (task.Attempt.Task.Stage switch
+        {
+            TaskStage.Map => new MapTask(this, task).RunAsync(),
+            TaskStage.Reduce => ReduceAsync(task),
+            _ => WriteAsync(task),
+        });
+
+        // A task that was stopped during its last step has discarded its output.
+        return task.State == TaskState.Running ? throw new OperationCanceledException(task.Stopping.Token) : task.State;
+    }
+
     private async Task RunAsync(HostedTask task)
     {
         var started = Services.Time.GetTimestamp();
@@ -172,12 +186,11 @@ internal sealed class HostedJob : IDisposable
                 task.Warnings = new[] { warning };
 
             task.Stopping.Token.ThrowIfCancellationRequested();
-            await (task.Attempt.Task.Stage switch
-            {
-                TaskStage.Map => new MapTask(this, task).RunAsync(),
-                TaskStage.Reduce => ReduceAsync(task),
-                _ => WriteAsync(task),
-            });
+
+            // A write task that is ready holds little, and may be committing.
+            await Services.Memory.RunAsync(
+                $"job {Plan.JobId}", MemoryRemedy, () => RunStageAsync(task),
+                stop: () => task.State == TaskState.Running ? task.Stopping.CancelAsync() : Task.CompletedTask);
         }
         catch (OperationCanceledException) when (task.Stopping.IsCancellationRequested)
         {
@@ -194,7 +207,8 @@ internal sealed class HostedJob : IDisposable
             outcome = "failed";
             activity?.SetStatus(ActivityStatusCode.Error, failure = e.Message);
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);
-            var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException or TableException;
+            var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException or TableException
+                or MemoryExceededException;
             var isFatal = isExplained && !StoreInputs.IsTransient(e);
             var error = isExplained || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}{Failures.DetailsOf(e)}";
             task.SetFailed(error, isFatal);

@@ -48,7 +48,9 @@ internal sealed class Combiner : MapOutput
         KeyTooLongException.ThrowIfLong(key);
         if (_used + key.Length > WaitingBytes)
         {
+            // Long keys never fill a batch.
             FoldWaiting();
+            FlushWhenFull();
             if (key.Length > WaitingBytes)
             {
                 Fold(_table, Key.Of(key), value, _reducer);

@@ -110,7 +110,9 @@ internal sealed class LearningGrain(LearningServices services, IsolatedGraphs gr
                 : null;
             if (result is null && isRepeated)
                 await journal.RestoreAsync();
-            result ??= await new Learner(services, journal, ReportProgress, _stop.Token).RunAsync(task);
+            result ??= await services.WatchAsync(
+                isGraph: task is ReadGraphTask or RunGraphTask, stop => new Learner(services, journal, ReportProgress, stop).RunAsync(task),
+                _stop.Token);
             services.Trainings.End(id, null);
             if (result is FitResult fitted && fitted.Model.Length > services.Messages.WholeBytes)
                 (_download, result) = (fitted.Model, new LargeFitResult(fitted.Model.Length, fitted.Report));

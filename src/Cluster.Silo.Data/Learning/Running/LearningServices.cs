@@ -18,7 +18,7 @@ internal sealed partial class LearningServices(
     WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
     IOptions<ClusterLearningOptions> options,
     MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files, FileStores stores, FileCache cache,
-    OutputGuard outputs, ModelLoader models, PregelCode pregel, MediaDecoders media)
+    OutputGuard outputs, ModelLoader models, PregelCode pregel, MediaDecoders media, MemoryWatch watch)
 {
     private int _driven;
 
@@ -76,6 +76,16 @@ internal sealed partial class LearningServices(
         return new Drives(this);
     }
 
+    /// <summary>Runs a step of a training or a graph under the <see cref="MemoryWatch"/>.</summary>
+    public async Task<T> WatchAsync<T>(bool isGraph, Func<CancellationToken, Task<T>> run, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var (name, remedy) = isGraph
+            ? ("graph", "Filter the edges, use integers as IDs")
+            : ("training", "Use fewer rows or columns, choose a smaller model");
+        return await watch.RunAsync(name, remedy, () => run(stop.Token), stop.CancelAsync);
+    }
+
     /// <summary>Runs units of work on this silo and merges their results.</summary>
     public async Task<Partial?> ComputeAsync(
         Work work, IReadOnlyCollection<int> units, TrainingMemory memory, CancellationToken cancellationToken)
@@ -111,7 +121,7 @@ internal sealed partial class LearningServices(
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.
-        if (failure is ResultException or LearningFailedException or MessageTooLargeException)
+        if (failure is ResultException or LearningFailedException or MessageTooLargeException or MemoryExceededException)
             return failure.Message;
         if (failure is InputException { InnerException: TableException { Option: not null } unclear })
             return TrainingOptions.Explain(unclear);

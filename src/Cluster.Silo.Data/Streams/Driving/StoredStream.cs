@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cluster.Silo.Migrations;
 using Cluster.Silo.Storage;
+using Cluster.Silo.Streams.Hosting;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -20,6 +21,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     private const string RestoreStateName = "last-restore";
     private static readonly GrainId RestoreGrain = GrainId.Create("cluster-registers", RestoreStateName);
     private readonly JsonRow _row = new(storage, StateName, stream);
+    private readonly StorageRetry _retry = new(stream.Key.ToString()!, time, logger);
     private (string? Json, string? ETag) _state;
 
     /// <summary>The document that a restore writes with the backup's rows, so that the streams know of it.</summary>
@@ -27,6 +29,9 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
 
     /// <summary>Returns the ID of the cluster's last restore, or null.</summary>
     public async Task<string?> ReadRestoreAsync() => (await new JsonRow(storage, RestoreStateName, RestoreGrain).ReadAsync()).Json;
+
+    /// <inheritdoc cref="StorageRetry.Problem"/>
+    public string? Problem => _retry.Problem;
 
     /// <summary>The ETag that the next write expects.</summary>
     public string? ETag { get => _state.ETag; init => _state.ETag = value; }
@@ -52,7 +57,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     {
         var wanted = JsonSerializer.Serialize(next);
         var attempts = 0;
-        return Retry.Always(time, e => logger.StorageFailed(e, stream.Key.ToString()!)).RunAsync(TryWriteAsync, cancellationToken);
+        return _retry.RunAsync(TryWriteAsync, cancellationToken);
 
         async Task<bool> TryWriteAsync()
         {

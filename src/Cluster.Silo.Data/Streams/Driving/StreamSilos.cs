@@ -53,13 +53,13 @@ internal sealed class StreamSilos(
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
-    public string? Problem => _problem?.Message ?? Trouble?.Problem ?? Troubled?.Problem;
+    public string? Problem => _problem?.Message ?? StorageProblem ?? Trouble?.Problem ?? Troubled?.Problem;
 
     public HeldEvent? Held => _problem is not null ? (_problem as HeldException)?.Held
         : Trouble is { } trouble ? trouble.Held
         : Troubled?.Held;
 
-    public bool IsStuck => _problem is not null || Trouble is not null;
+    public bool IsStuck => (_problem?.Message ?? StorageProblem ?? Trouble?.Problem) is not null;
 
     public bool HasFault => (Held ?? Record.Held) is not null || Reports.Any(report => report.HasFault)
         || (IsStuck && services.Time.GetElapsedTime(_lastProgress).Ticks > PartInput.FaultAfter);
@@ -96,6 +96,8 @@ internal sealed class StreamSilos(
     public bool IsStopping => _stop.Task.IsCompleted;
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
+
+    private string? StorageProblem => storage.Problem ?? _documents.Problem;
 
     private bool IsStarting => services.Time.GetElapsedTime(_runBegan) < StartDuration;
 
@@ -134,9 +136,17 @@ internal sealed class StreamSilos(
         _hasShortEpochs = _followsDatabase && !code.Outputs.Any(
             output => output is { TakesDeadLetters: false, Sink: ITableOutput or MirrorOutput or SqlSink { IsTable: true } });
         _marksRows = code.Outputs.Any(output => output.Sink is MirrorOutput { DeletionVectors: true });
+
+        // The driver holds only the results of one epoch, so the watch never stops it.
+        using var memory = services.WatchMemory(_plan, measure: () => 0);
         try
         {
             await _driver.RunAsync();
+        }
+        catch (Exception e) when (memory.Explain(e) is { } error)
+        {
+            services.Logger.PipelineFailed(e, _plan.Name);
+            await _driver.AbortAsync(error);
         }
         finally
         {
@@ -316,7 +326,8 @@ internal sealed class StreamSilos(
     /// <summary>Retries an operation until it succeeds, for example while a database is down. The status shows the error.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
-        var done = await Retry.Always(services.Time, e => services.Logger.Waiting(_problem = e, stream.Plan.Name)).RunAsync(act, stopping);
+        var retry = StorageRetry.WhileMemoryLasts(services.Time, e => services.Logger.Waiting(_problem = e, stream.Plan.Name));
+        var done = await retry.RunAsync(act, stopping);
         _problem = null;
         return done;
     }

@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -12,12 +13,17 @@ internal sealed class HostedStream : IAsyncDisposable
     /// <summary>The maximum number of messages per edge in one call.</summary>
     private const int MessageLimit = 4;
 
+    /// <summary>About how many times its stored size a state takes in memory.</summary>
+    private const int StateFactor = 3;
+
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
     private readonly StreamServices _services;
     private readonly StreamCode _code;
     private readonly StreamMember _member;
+    private readonly StreamDocuments _documents;
+    private readonly MemoryWatch.WatchedWork _memory;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<string, Task> _senders = [];
     private readonly Task _reading;
@@ -29,12 +35,21 @@ internal sealed class HostedStream : IAsyncDisposable
         Plan = plan;
         _services = services;
         _code = code;
+        _documents = services.Documents(plan.Name, _stopping.Token);
         _member = new StreamMember(
-            code, services.Connections(plan), services.Documents(plan.Name, _stopping.Token),
-            () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard)
+            code, services.Connections(plan), _documents, () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard)
         {
             Woken = _changed.Raise,
+            ExplainMemory = failure =>
+            {
+                var error = ExplainMemory(failure);
+                if (error is not null)
+                    services.Logger.PipelineFailed(failure, plan.Name);
+
+                return error;
+            },
         };
+        _memory = services.WatchMemory(plan, () => StateFactor * _member.StoredBytes);
 
         // Read off the host's scheduler, which must stay free for calls from other silos.
         _reading = Task.Run(ReadAsync);
@@ -67,18 +82,22 @@ internal sealed class HostedStream : IAsyncDisposable
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
             _services.Logger.PipelineFailed(e, Plan.Name);
-            return new ShareAnswer(false, e.Message);
+            return ExplainMemory(e) is { } error ? new ShareAnswer(false, error, IsFatal: true) : new ShareAnswer(false, e.Message);
         }
     });
 
     public Task<EpochReport?> EndAsync(EpochEnd end) => Task.Run(async () =>
     {
+        if (_memory.Error is { } error)
+            _member.Fail(new MemoryExceededException(error));
+
         var report = _member.EndAsync(end);
         _changed.Raise();
         return await report;
     });
 
-    public Task<OperatorTrouble?> FindTroubleAsync() => Task.Run(_member.FindTrouble);
+    public Task<OperatorTrouble?> FindTroubleAsync() =>
+        Task.Run(() => _documents.Problem is { } problem ? new OperatorTrouble(problem, null) : _member.FindTrouble());
 
     public Dictionary<int, long> Receive(IReadOnlyList<StreamMessage> messages)
     {
@@ -104,6 +123,7 @@ internal sealed class HostedStream : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _memory.Dispose();
         await _stopping.CancelAsync();
         Task[] senders;
         lock (_senders)
@@ -113,6 +133,8 @@ internal sealed class HostedStream : IAsyncDisposable
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         await _member.DisposeAsync();
     }
+
+    private string? ExplainMemory(Exception failure) => _memory.Error ?? _memory.Explain(failure);
 
     private async Task ReadAsync()
     {

@@ -53,7 +53,8 @@ internal sealed class HostedStreams(StreamServices services) : IHostedWork
             }
         }
 
-        return await WaitAsync(stream.OpenAsync(share), opened => new HostAnswer(true, opened));
+        var answer = await WaitAsync(stream.OpenAsync(share), opened => new HostAnswer(true, opened));
+        return answer.IsOver ? answer : answer with { Trouble = await stream.FindTroubleAsync() };
     }
 
     public async Task<HostAnswer> EndAsync(string stream, EpochEnd end)

@@ -18,6 +18,10 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     private const int PieceBytes = 4 << 20;
 
     private static readonly GrainType Type = GrainType.Create("streamdocument");
+    private readonly StorageRetry _retry = new(stream, time, logger);
+
+    /// <inheritdoc cref="StorageRetry.Problem"/>
+    public string? Problem => _retry.Problem;
 
     /// <summary>Writes a large document in pieces, which take little memory and fit in messages.</summary>
     public async Task WriteAsync(string name, byte[] content)
@@ -111,7 +115,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
 
     private GrainId IdOf(string name) => GrainId.Create(Type, IdSpan.Create($"{stream}/{name}"));
 
-    private Task<T> RepeatAsync<T>(Func<Task<T>> act) => Retry.Always(time, e => logger.StorageFailed(e, stream)).RunAsync(act, stopping);
+    private Task<T> RepeatAsync<T>(Func<Task<T>> act) => _retry.RunAsync(act, stopping);
 }
 
 /// <summary>A document as it is stored.</summary>

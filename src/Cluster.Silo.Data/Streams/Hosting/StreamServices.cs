@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
@@ -46,6 +47,9 @@ internal sealed class StreamServices(
     public DeletionCosts DeletionCosts { get; } = provider.GetRequiredService<DeletionCosts>();
 
     public StreamDocuments Documents(string stream, CancellationToken stopping) => new(stream, Storage, Time, Logger, stopping);
+
+    public MemoryWatch.WatchedWork WatchMemory(StreamPlan plan, Func<long> measure) => provider.GetRequiredService<MemoryWatch>()
+        .Watch($"stream {plan.Name}", "Let it keep or produce less, add silos", measure);
 
     public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider);
 

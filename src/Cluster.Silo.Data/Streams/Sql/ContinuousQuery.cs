@@ -23,10 +23,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     public const long Ahead = TimeSpan.TicksPerDay;
 
     private const long MaxMergedBytes = 256 << 20;
-    private const long MaxStateBytes = 128 << 20;
     private const int MaxSegments = 16;
     private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
 
+    private static readonly long MaxStateBytes = Math.Min(128 << 20, MemoryShares.Current.StreamState);
     private readonly KeptRows _kept = new(settings, hasSink);
     private readonly WaitingEvents _waiting = new();
     private readonly KeyShuffle _shuffle = new(plan, workers);
@@ -359,7 +359,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         await workers.RunAsync(script, cancellationToken);
         if (rows.Bytes.Length > MaxStateBytes)
         {
-            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MaxStateBytes >> 20} MiB on one silo. "
+            throw new MemoryExceededException($"Its state has more than {MaxStateBytes >> 20} MiB on one silo. "
                 + (KeyShuffle.HashOf(plan) is null ? "Group" : $"Add silos and run ALTER STREAM {settings.Stream} START. Or group")
                 + " by fewer keys, or use windows with a lateness, which leave the state when they close.");
         }

@@ -6,7 +6,7 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>The tables of one operator on one silo. An epoch stores their changes, and each row belongs to the group of its key.</summary>
 internal sealed class RowStore
 {
-    private const long MaxBytes = 1L << 30;
+    private static readonly long MaxBytes = Math.Min(1L << 30, MemoryShares.Current.Held);
 
     /// <summary>About how much memory a row takes beyond its bytes.</summary>
     private const int RowOverhead = 100;
@@ -55,8 +55,8 @@ internal sealed class RowStore
     {
         if (_tables.Sum(table => table.Bytes + (table.Count * RowOverhead)) > MaxBytes)
         {
-            throw new ClusterException($"The stream keeps more than {MaxBytes >> 30} GiB of rows on one silo. "
-                + "Add silos and start it again, or let it keep fewer rows or columns.");
+            throw new MemoryExceededException($"It keeps more than {MaxBytes >> 20:N0} MiB of rows on one silo. "
+                + "Add silos or memory and start it again, or let it keep fewer rows or columns.");
         }
     }
 }

@@ -87,6 +87,9 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             next = next == Next.Run ? await BeginAsync().ConfigureAwait(false) : await EndEpochAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Fails the stream after <see cref="RunAsync"/> has thrown. The last epoch's results stay, as a sink may lack them.</summary>
+    public Task AbortAsync(string error) => SaveAsync(Record with { Phase = StreamPhase.Failed, Error = error });
+
     /// <summary>Starts a run, in which all silos roll back to the last committed epoch.</summary>
     private async Task<Next> BeginAsync()
     {
@@ -148,8 +151,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             Skipped = Record.Skipped,
         }))).ConfigureAwait(false);
 
-        if (answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure)
-            return await FailAsync(failure).ConfigureAwait(false);
+        if (answers.FirstOrDefault(answer => answer.Error is not null) is { } failed)
+            return await FailAsync(failed.Error!, failed.IsFatal).ConfigureAwait(false);
 
         return answers.All(answer => answer.IsOpen) ? Next.Epoch : Next.Run;
     }
@@ -222,7 +225,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             waiting.Remove(answered);
             var answer = await answered.ConfigureAwait(false);
             if (answer is not { Error: null })
-                return answer is null ? Next.Run : await FailAsync(answer.Error!, answer.Held).ConfigureAwait(false);
+                return answer is null ? Next.Run : await FailAsync(answer.Error!, answer.IsFatal, answer.Held).ConfigureAwait(false);
         }
 
         var reports = (await Task.WhenAll(answers).ConfigureAwait(false)).OfType<EpochReport>().ToList();
@@ -260,10 +263,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     }
 
     /// <summary>Counts a pipeline failure. At the limit, the stream fails at its last committed epoch.</summary>
-    private async Task<Next> FailAsync(string error, HeldEvent? held = null)
+    private async Task<Next> FailAsync(string error, bool isFatal, HeldEvent? held = null)
     {
         var failures = Record.Failures + 1;
-        var isOver = failures >= MaxFailures;
+        var isOver = isFatal || failures >= MaxFailures;
         var phase = isOver ? StreamPhase.Failed : StreamPhase.Running;
         var next = Record with { Failures = failures, Error = error, Held = held, Results = [], Phase = phase };
         if (!await SaveAsync(next).ConfigureAwait(false) || isOver)

@@ -25,6 +25,12 @@ internal sealed class StreamMember(
     /// <summary>Called when an operator's asynchronous work may have produced messages or relieved back-pressure.</summary>
     public Action? Woken { get; init; }
 
+    /// <summary>Returns the error for a failure that comes from a lack of memory, otherwise null. Such a failure ends the stream.</summary>
+    public Func<Exception, string?> ExplainMemory { get; init; } = failure => MemoryExceededException.Find(failure)?.Message;
+
+    /// <inheritdoc cref="StreamWorker.StoredBytes"/>
+    public long StoredBytes => _attempt?.Worker?.StoredBytes ?? 0;
+
     /// <summary>The silo's assignment in the current run, or null if it is in no run.</summary>
     public StreamShare? Share
     {
@@ -197,6 +203,10 @@ internal sealed class StreamMember(
             await part.FillAsync(limit, attempt.Worker.Policy, cancellationToken).ConfigureAwait(false);
             Work(attempt, worker => taken = worker.Take(part, clock()));
         }
+        catch (Exception e) when (MemoryExceededException.Find(e) is not null)
+        {
+            Fail(attempt, e);
+        }
         catch (Exception e)
         {
             using (Enter())
@@ -212,6 +222,13 @@ internal sealed class StreamMember(
         }
 
         return taken;
+    }
+
+    /// <summary>Ends the current run on this silo. The next report carries the error to the driver.</summary>
+    public void Fail(Exception error)
+    {
+        if (_attempt is { } attempt)
+            Fail(attempt, error);
     }
 
     /// <summary>Sends the pairs that were buffered for batching.</summary>
@@ -384,7 +401,13 @@ internal sealed class StreamMember(
             Fail(attempt, e);
         }
 
-        made = attempt.Error is { } error ? reading with { Error = error.Message, Held = (error as HeldException)?.Held } : made;
+        if (attempt.Error is { } error)
+        {
+            made = ExplainMemory(error) is { } shortage
+                ? reading with { Error = shortage, Held = null, IsFatal = true }
+                : reading with { Error = error.Message, Held = (error as HeldException)?.Held };
+        }
+
         report.TrySetResult(made);
         return made;
     }

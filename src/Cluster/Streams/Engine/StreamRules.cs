@@ -5,6 +5,9 @@ internal partial class StreamRules
 {
     public static StreamRules Standard { get; } = new();
 
+    /// <summary>The limit for a full snapshot of a silo's state, in bytes.</summary>
+    public long MaxStateBytes { get; init; } = MemoryShares.Current.StreamState;
+
     /// <summary>Whether a task buffers a silo's messages for the next epoch until all silos have ended the current one.</summary>
     public virtual bool Aligns => true;
 

@@ -12,9 +12,6 @@ internal sealed class StreamWorker
     /// <summary>The number of queued messages at which a channel (one edge between two silos) applies back-pressure.</summary>
     private const int MaxHeld = 8;
 
-    /// <summary>While events keep arriving, a silo folds up to this many bytes of pairs before it sends them.</summary>
-    private const long FoldedBytes = 32 << 20;
-
     /// <summary>The minimum total size of the deltas before their size triggers a full snapshot.</summary>
     private const long MinDeltaBytes = 256 << 10;
 
@@ -29,7 +26,10 @@ internal sealed class StreamWorker
     /// <summary>
     /// The maximum size of the pairs and results that a silo produces per epoch. It bounds memory while the driver waits for a sink.
     /// </summary>
-    private const long EpochBytes = 64 << 20;
+    private static readonly long EpochBytes = MemoryShares.Current.Epoch;
+
+    /// <summary>While events keep arriving, a silo folds up to this many bytes of pairs before it sends them.</summary>
+    private static readonly long FoldedBytes = EpochBytes / 2;
 
     private readonly StreamCode _code;
     private readonly StreamShare _share;
@@ -55,6 +55,7 @@ internal sealed class StreamWorker
     // Each epoch writes a delta. Once the deltas are larger than the last full snapshot, the next epoch writes a new snapshot.
     private bool _isWholeNext;
     private long _wholeBytes;
+    private long _wholeEntries = 1;
     private long _changedBytes;
     private int _changes;
 
@@ -119,6 +120,9 @@ internal sealed class StreamWorker
 
     /// <summary>The epoch that is being read.</summary>
     public long Epoch => _epochs[0];
+
+    /// <summary>The bytes of the last full snapshot and of the deltas since. Safe to read from any thread.</summary>
+    public long StoredBytes => Volatile.Read(ref _wholeBytes) + Volatile.Read(ref _changedBytes);
 
     /// <summary>The tasks that the silo is currently waiting for. Safe to read from any thread.</summary>
     public int[] Awaited => [.. Enumerable.Range(0, _meters.Length).Where(task => _meters[task].IsBlocked)];
@@ -402,6 +406,21 @@ internal sealed class StreamWorker
                 ? (bytes, 0, 0)
                 : (_wholeBytes, _changedBytes + bytes, _changes + (bytes > 0 ? 1 : 0));
             _isWholeNext = false;
+            CheckStateSize(ended);
+        }
+    }
+
+    /// <summary>Estimates the next full snapshot from the last one, because making it could already exhaust the memory.</summary>
+    private void CheckStateSize(SealedEpoch ended)
+    {
+        var entries = Math.Max(1, ended.Stages.Sum(stage => stage.Entries));
+        _wholeEntries = ended.IsWhole ? entries : _wholeEntries;
+        var bytes = (long)Math.Min(StoredBytes, (double)_wholeBytes * entries / _wholeEntries);
+        if (bytes > _rules.MaxStateBytes)
+        {
+            throw new MemoryExceededException(
+                $"Its state has about {bytes >> 20:N0} MiB there, and the limit is {_rules.MaxStateBytes >> 20:N0} MiB. "
+                + "Add silos or memory and start it again, or let it keep fewer keys, or less for each.");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -252,6 +253,10 @@ internal sealed class StreamFlow : Flow
     /// <exception cref="HeldException">The policy is to wait.</exception>
     public override void Fail<T>(T item, Exception error)
     {
+        // The item is not to blame, and must not become a dead letter.
+        if (MemoryExceededException.Find(error) is not null)
+            ExceptionDispatchInfo.Throw(error);
+
         var letter = LetterOf(item, error.Message);
         if (!Policy.Allows(letter))
             throw new HeldException(letter, details: Failures.DetailsOf(error));

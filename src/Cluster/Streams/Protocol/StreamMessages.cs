@@ -122,8 +122,10 @@ internal sealed record EpochEnd(
 /// <summary>A silo's response to the start of a run.</summary>
 /// <param name="IsOpen">Whether the silo has joined the run.</param>
 /// <param name="Error">The reason why the pipeline cannot run on the silo, or null.</param>
+/// <param name="IsFatal">Whether another run would fail too.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ShareAnswer")]
-internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null);
+internal sealed record ShareAnswer(
+    [property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null, [property: Id(2)] bool IsFatal = false);
 
 /// <summary>A silo's confirmation that it has written its part of an epoch to the shared storage.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochReport")]
@@ -161,6 +163,10 @@ internal sealed record EpochReport
     /// <summary>The reason why the pipeline failed on the silo. If set, the epoch cannot be committed.</summary>
     [Id(9)]
     public string? Error { get; init; }
+
+    /// <summary>Whether another run would have the same <see cref="Error"/>.</summary>
+    [Id(31)]
+    public bool IsFatal { get; init; }
 
     /// <summary>The reason why the silo cannot continue reading, or null.</summary>
     [Id(10)]

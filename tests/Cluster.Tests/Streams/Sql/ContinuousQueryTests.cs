@@ -71,7 +71,8 @@ public sealed class ContinuousQueryTests : IDisposable
         var tenMebibytes = (await query.ReadAsync("{}\n"u8.ToArray(), 1, 0, Token)).Bytes;
         var full = await query.MergeAsync(new([], [.. Enumerable.Repeat(tenMebibytes, 12)], 0, 0, 0), Token);
 
-        var failure = await Assert.ThrowsAsync<ClusterException>(() => query.MergeAsync(new(full.State, [tenMebibytes], 0, 0, 0), Token));
+        var failure = await Assert.ThrowsAsync<MemoryExceededException>(
+            () => query.MergeAsync(new(full.State, [tenMebibytes], 0, 0, 0), Token));
 
         Assert.Contains("more than 128 MiB on one silo. Group by fewer keys", failure.Message);
     }

@@ -11,9 +11,6 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed class RegisterSpace : IDiskStatus
 {
-    /// <summary>The rest is for the garbage collector, transfers, snapshots, and whatever else the silo runs.</summary>
-    private const double DefaultShare = 0.4;
-
     /// <summary>A sweep stops its shard for a moment, so it waits until it frees this much, and a quarter of the shard.</summary>
     private const long MinSweepBytes = 64 << 10;
 
@@ -36,7 +33,7 @@ internal sealed class RegisterSpace : IDiskStatus
         ReplicaStorage storage, ReplicaHosts hosts, RegisterMetrics metrics, IOptions<ClusterRegistersOptions> options, TimeProvider time)
     {
         (_storage, _silo, _time, _removeAfter) = (storage, hosts.Local, time, options.Value.RemoveAfter);
-        Quota = options.Value.QuotaBytes ?? (long)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * DefaultShare);
+        Quota = options.Value.QuotaBytes ?? MemoryShares.Current.Registers;
         metrics.ObserveSpace(() => Bytes, Quota);
     }
 

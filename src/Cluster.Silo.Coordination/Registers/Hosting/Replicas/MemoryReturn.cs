@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Forces a garbage collection when the registers' size has changed substantially and the process is idle. Only allocations trigger the
-/// collector, so an idle silo would otherwise never release the memory of expired registers.
+/// Forces a garbage collection when the registers or the heap have changed substantially and the process is idle. Only allocations trigger
+/// the collector, so an idle silo would otherwise never release the memory of expired registers or of ended data work.
 /// </summary>
 internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, TimeProvider time, IFatalErrorHandler fatal)
     : SiloLoop(fatal)
@@ -19,19 +19,22 @@ internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, T
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
-        var (size, changed) = (0L, 0L);
+        var (size, changed, kept) = (0L, 0L, 0L);
         while (true)
         {
             var allocated = GC.GetTotalAllocatedBytes();
             await clock.WaitAsync(Schedule.MemoryReturn, stopping);
             var now = space.Bytes;
             (size, changed) = (now, changed + Math.Abs(now - size));
-            if (changed < MinBytesToCollect || GC.GetTotalAllocatedBytes() - allocated > IdleAllocationBytes)
+            var hasGrown = GC.GetGCMemoryInfo().TotalCommittedBytes - kept > MemoryShares.Current.Data;
+            var isDue = hasGrown || changed >= MinBytesToCollect;
+            if (!isDue || GC.GetTotalAllocatedBytes() - allocated > IdleAllocationBytes)
                 continue;
             changed = 0;
             await SweepAsync(stopping);
             if (GC.GetTotalMemory(forceFullCollection: false) < MaxCompacted)
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            kept = GC.GetGCMemoryInfo().TotalCommittedBytes;
         }
     }
 

@@ -2,6 +2,7 @@ using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Graphs;
 
 namespace Cluster.Learning.Running;
 
@@ -97,8 +98,11 @@ internal sealed class HostedTrainings(LearningServices services) : IHostedWork
             try
             {
                 var work = LearningServices.Packer.FromBytes<Work>(order.Work!, _memory.Local, _memory.Kept);
-                var (result, undone, _) = await new WorkTree(services.Hosts, Retries, stop)
-                    .GatherAsync(order, services.ComputeAsync(work, order.Units, _memory, stop));
+                var (result, undone, _) = await services.WatchAsync(
+                    isGraph: work.GetType().Namespace == typeof(GraphRun).Namespace,
+                    ending => new WorkTree(services.Hosts, Retries, ending)
+                        .GatherAsync(order, services.ComputeAsync(work, order.Units, _memory, ending)),
+                    stop);
                 var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
                 return packed?.Length > MaxBytes
                     ? new WorkAnswer(

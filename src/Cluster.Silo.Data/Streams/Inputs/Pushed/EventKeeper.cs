@@ -10,7 +10,7 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 internal sealed class EventKeeper : SiloLoop
 {
     private const int MessageBytes = 1 << 20;
-    private const long MaxBytes = 256L << 20;
+    private static readonly long MaxBytes = MemoryShares.Current.Buffer;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _news = new(0);

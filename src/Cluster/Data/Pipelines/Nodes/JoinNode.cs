@@ -57,11 +57,16 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
     private sealed class Matching(
         Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, JoinOrder? order, Receiver<T> next) : PairReceiver
     {
+        /// <summary>About what an item takes as an object, beyond twice its encoded bytes.</summary>
+        private const int ItemOverhead = 16;
+
+        private const int MaxShownKey = 100;
         private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>(parts.LayoutOf(StoredType.Left));
         private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>(parts.LayoutOf(StoredType.Right));
         private readonly List<TLeft> _left = [];
         private readonly RowReader _row = new();
         private readonly RowWriter _key = new();
+        private long _heldBytes;
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
@@ -69,6 +74,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             if (!key[..length].SequenceEqual(_key.Written))
             {
                 _left.Clear();
+                _heldBytes = 0;
                 order?.Clear();
                 _key.Length = 0;
                 _key.Write(key[..length]);
@@ -90,6 +96,9 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             _row.Load(item[position..]);
             if (isLeft)
             {
+                if ((_heldBytes += (2L * item.Length) + (ItemOverhead * value)) > flow.MaxHeldBytes)
+                    throw TooLarge();
+
                 // In a stream, equal items can share a position. They fold into one pair whose value is their count.
                 _left.AddRange(Enumerable.Repeat(_lefts.Read(_row), (int)value));
                 return;
@@ -115,6 +124,17 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
         }
 
         public override void Complete() => next.Complete();
+
+        private MemoryExceededException TooLarge()
+        {
+            _row.Load(_key.Written);
+            var key = $"{flow.Keys.Get<TKey>(parts.LayoutOf(StoredType.Key)).Read(_row)}";
+            return new(
+                $"A join holds the items of its {(isOuter ? "second" : "first")} input for each key, and the key "
+                + $"'{(key.Length > MaxShownKey ? $"{key[..MaxShownKey]}..." : key)}' has more than {_left.Count:N0} items and "
+                + $"{flow.MaxHeldBytes >> 20:N0} MiB. {(isOuter ? "Select fewer fields before the join" : "Swap the two sides")}, "
+                + "filter that key out, or give each silo more memory.");
+        }
     }
 }
 

@@ -118,6 +118,9 @@ internal abstract class Flow
     /// <summary>Whether positions give all items one order that is the same in every run. In a stream they do not.</summary>
     public virtual bool IsOrdered => true;
 
+    /// <summary>The limit for the items that a join holds for one key, in bytes.</summary>
+    public long MaxHeldBytes { get; init; } = MemoryShares.Current.Held;
+
     /// <summary>Sets an item aside for which a function has thrown, or throws an exception that names it.</summary>
     public virtual void Fail<T>(T item, Exception error) => throw new NotSupportedException("This flow handles no errors.");
 
