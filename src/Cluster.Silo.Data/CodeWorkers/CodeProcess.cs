@@ -28,7 +28,6 @@ internal sealed class CodeProcess : IDisposable
     private readonly TaskCompletionSource<ICodeWorker> _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<string> _report = [];
     private readonly Process _process;
-    private volatile bool _tookTooMuch;
 
     /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
     public CodeProcess(WorkerSettings settings)
@@ -61,6 +60,8 @@ internal sealed class CodeProcess : IDisposable
     /// <summary>Whether the silo has ended the process without a fault of its work.</summary>
     public bool IsRetired { get; private set; }
 
+    public bool TookTooMuch { get; private set; }
+
     public void Join(ICodeWorker worker) => _joined.TrySetResult(worker);
 
     /// <summary>The memory that only this process uses, or 0 once it has ended.</summary>
@@ -87,7 +88,7 @@ internal sealed class CodeProcess : IDisposable
 
     public void KillForMemory()
     {
-        _tookTooMuch = true;
+        TookTooMuch = true;
         _process.Kill();
     }
 
@@ -125,7 +126,7 @@ internal sealed class CodeProcess : IDisposable
         if (!Joined.IsCompleted)
             return $"The silo's code worker did not start (exit code {exitCode}). {report}".TrimEnd();
 
-        if (_tookTooMuch || report.Contains(OutOfMemory, StringComparison.Ordinal))
+        if (TookTooMuch || report.Contains(OutOfMemory, StringComparison.Ordinal))
         {
             var stack = string.Concat(_report.Where(line => line.StartsWith("at ", StringComparison.Ordinal)).Select(line => $"\n{line}"));
             return $"It ran out of memory, of which uploaded code has {MemoryShares.Current.WorkerHeap >> 20:N0} MiB on this silo. "

@@ -137,10 +137,12 @@ internal sealed class CodeWorkers(
             if (cause is not null)
             {
                 logger.WorkerEnded(works.Count == 0 ? "nothing" : Describe(works), cause);
-                if (!worker.Process.Joined.IsCompleted)
-                    blame = cause;
-                else if (_suspects.Crashed(works))
-                    blame = $"The {works[0].Kind}'s code ended its process on {setup!.SiloName}, also when it ran alone. {cause}";
+                if (_suspects.Crashed(works))
+                {
+                    blame = worker.Process.Joined.IsCompleted
+                        ? $"The {works[0].Kind}'s code ended its process on {setup!.SiloName}, also when it ran alone. {cause}"
+                        : cause;
+                }
             }
 
             worker.Process.Dispose();
@@ -185,14 +187,16 @@ internal sealed class CodeWorkers(
                 foreach (var worker in idle.Where(worker => isFull || time.GetElapsedTime(worker.UsedAt) > worker.IdleTimeout))
                     worker.Process.Retire();
 
-                if (isFull && idle.Count == 0)
+                // The kernel takes a while to free the memory of a process that was killed.
+                var isFreeing = _workers.Exists(worker => worker.Process.IsRetired || worker.Process.TookTooMuch);
+                if (isFull && !isFreeing)
                     busy.MaxBy(worker => sizes[worker])!.Process.KillForMemory();
 
                 _suspects.Sweep(busy.SelectMany(worker => worker.Uses).Select(use => use.Work).ToHashSet());
-                pause = busy.Count > 0 ? Task.Delay(BusyInterval, time) : Task.WhenAny(_used.Next, Task.Delay(IdleInterval, time));
+                pause = busy.Count > 0 ? Task.Delay(BusyInterval, time) : _used.Next.WaitAsync(IdleInterval, time);
             }
 
-            await pause;
+            await pause.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

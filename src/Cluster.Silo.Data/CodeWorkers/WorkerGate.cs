@@ -4,6 +4,7 @@ using Cluster.Learning.Protocol;
 using Cluster.Learning.Serving;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Storage;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -58,6 +59,12 @@ internal sealed class WorkerGate(
             // Each storage provider has exceptions of its own, which Orleans may not be able to send.
             throw new OrleansException(e.Message);
         }
+    }
+
+    public Task<string?> FindConnectionStringAsync(Guid key, string name)
+    {
+        workers.Find(key);
+        return Task.FromResult(services.GetRequiredService<IConfiguration>().GetConnectionString(name));
     }
 
     public async Task<ModelDescription> DescribeAsync(Guid key, ModelUpload model) => (await LoadAsync(key, model)).Description;

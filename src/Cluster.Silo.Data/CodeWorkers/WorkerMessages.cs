@@ -39,6 +39,9 @@ internal interface IWorkerGate : IGrainService
     [return: Immutable]
     Task<GrainState<T>?> StoreAsync<T>(Guid key, StorageAction action, string name, GrainId grain, [Immutable] GrainState<T> state);
 
+    [Alias("FindConnectionString")]
+    Task<string?> FindConnectionStringAsync(Guid key, string name);
+
     [Alias("Describe"), ResponseTimeout("00:05:00")]
     Task<ModelDescription> DescribeAsync(Guid key, ModelUpload model);
 
@@ -98,7 +101,7 @@ internal sealed record WorkerCall([property: Id(0)] string Service, [property: I
             .Zip(Arguments, (parameter, value) => parameter.ParameterType == typeof(CancellationToken) ? cancellationToken : value);
         var task = (Task)method.Invoke(service, BindingFlags.DoNotWrapExceptions, null, [.. arguments], null)!;
         await task;
-        return method.ReturnType.GetProperty(nameof(Task<>.Result))?.GetValue(task);
+        return method.ReturnType.GetProperty("Result")?.GetValue(task);
     }
 }
 

@@ -40,7 +40,10 @@ internal sealed class WorkerSetup(IServiceProvider services, IConfiguration conf
     private static readonly JsonSerializerOptions Json = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     private static readonly string[] Replaced =
-        ["Orleans:", "Cluster:Data:", "Cluster:Files:", "Cluster:Sql:", "Cluster:Learning:", "Cluster:Stores:", "Cluster:Client:"];
+    [
+        "Orleans:", "Cluster:Data:", "Cluster:Files:", "Cluster:Sql:", "Cluster:Learning:", "Cluster:Stores:", "Cluster:Client:",
+        SiloConnectionStrings.Section,
+    ];
 
     /// <summary>False in Orleans' test clusters, whose connections exist only within their process.</summary>
     public bool IsEnabled { get; } = services.GetKeyedServices<IConnectionListenerFactory>(KeyedService.AnyKey)

@@ -115,6 +115,27 @@ public sealed class KillerTests : IAsyncLifetime
         Assert.Equal(("c", 2L), (longest[0].Key, longest[0].Value));
     }
 
+    [LongestFact(Timeout = 240_000)]
+    public async Task UploadedCalls_TakeLocksAndRunTransactions()
+    {
+        await _cluster.Streams.From(new NumberSequence(20))
+            .SelectAsync(async (number, call) =>
+            {
+                await using var held = await call.Cluster.Locks.AcquireAsync("shared", call.CancellationToken);
+                var (one, other) = (call.Cluster.Registers.Get<long>($"one/{number}"), call.Cluster.Registers.Get<long>("other"));
+                await call.Cluster.Transactions.RunAsync(async _ =>
+                {
+                    await one.WriteAsync(number);
+                    await other.WriteAsync(number);
+                });
+                return new Sale("all", (await one.ReadAsync()).Value);
+            })
+            .GroupBy(sale => sale.Shop).Select(sales => new Sale(sales.Key, sales.Sum(sale => sale.Amount)))
+            .ToView("called").StartAsync("called", Ended);
+
+        await Eventually.GivesAsync(() => _cluster.Streams.ReadViewAsync<Sale>("called", Ended), rows => rows is [{ Amount: 190 }]);
+    }
+
     private static async Task<string?> ProblemAsync(StreamJob stream)
     {
         while (await stream.GetStatusAsync(Ended) is { State: StreamState.Running })

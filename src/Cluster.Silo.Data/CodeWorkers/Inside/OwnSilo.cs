@@ -42,14 +42,11 @@ internal sealed class OwnSilo(WorkerSettings settings, IServiceProvider services
         {
             _snapshot = await Gate.WatchAsync(Key, _snapshot.Version.Value);
             _changed.Raise();
-
-            // Orleans holds observers weakly.
-            GC.KeepAlive(worker);
         }
     }
 
     public GrainId IdOf(Type service, SiloAddress silo) =>
-        SystemTargetGrainId.Create(GrainId.Parse(settings.GrainServices[service.FullName!]).Type, silo).GrainId;
+        SystemTargetGrainId.Create(GrainId.Parse(settings.GrainServices[service.FullName!], provider: null).Type, silo).GrainId;
 
     public ValueTask Refresh(MembershipVersion minimumVersion = default, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException("Only the silo reads the membership store.");

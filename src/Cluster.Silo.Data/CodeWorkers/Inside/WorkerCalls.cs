@@ -10,12 +10,9 @@ internal sealed class WorkerCalls(IServiceProvider services) : ICodeWorker
 
     public async Task<WorkerReply> CallAsync(long number, WorkerCall call)
     {
-        var scheduler = _schedulers.GetOrAdd(call.Service, _ => new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
-        var stop = SourceOf(number).Token;
         try
         {
-            return new(await Task.Factory.StartNew(
-                () => call.InvokeAsync(services, stop), CancellationToken.None, TaskCreationOptions.None, scheduler).Unwrap());
+            return new(await RunAsync(call, SourceOf(number).Token));
         }
         catch (Exception e) when (!CanBeSent(e))
         {
@@ -28,6 +25,13 @@ internal sealed class WorkerCalls(IServiceProvider services) : ICodeWorker
     }
 
     public Task CancelAsync(long number) => SourceOf(number).CancelAsync();
+
+    public Task<object?> RunAsync(WorkerCall call, CancellationToken stop)
+    {
+        var scheduler = _schedulers.GetOrAdd(call.Service, _ => new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler);
+        return Task.Factory.StartNew(() => call.InvokeAsync(services, stop), CancellationToken.None, TaskCreationOptions.None, scheduler)
+            .Unwrap();
+    }
 
     /// <summary>The silo must never load the type of a user's exception, not even of an inner one.</summary>
     private static bool CanBeSent(Exception failure) => failure.InnerException is null

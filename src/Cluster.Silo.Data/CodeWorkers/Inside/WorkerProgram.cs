@@ -14,6 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
 
@@ -25,6 +26,9 @@ namespace Cluster.Silo.Compute;
 /// </summary>
 internal static class WorkerProgram
 {
+    /// <summary>A worker has no other gateway to try, and starts when the machine may be busiest.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(20);
+
     /// <summary>Leaves room for the report when the heap is full.</summary>
     private static byte[]? _reserve = new byte[1 << 20];
 
@@ -74,26 +78,29 @@ internal static class WorkerProgram
     {
         try
         {
-            var services = CreateServices(settings).BuildServiceProvider();
+            var connectionStrings = new SiloConnectionStrings();
+            var services = CreateServices(settings, connectionStrings).BuildServiceProvider();
             await ((IHostedService)services.GetRequiredService<IClusterClient>()).StartAsync(CancellationToken.None);
-            await services.GetRequiredService<OwnSilo>().ServeAsync(new WorkerCalls(services));
+            connectionStrings.Silo = services.GetRequiredService<OwnSilo>();
+            await connectionStrings.Silo.ServeAsync(services.GetRequiredService<WorkerCalls>());
         }
         catch (Exception e)
         {
-            await Console.Error.WriteLineAsync($"The code worker cannot use its silo's gateway, {settings.Gateway}: {e}");
+            await Console.Error.WriteLineAsync($"The code worker for the gateway {settings.Gateway} has failed. {e}");
             Environment.Exit(CodeProcess.Disconnected);
         }
     }
 
-    private static ServiceCollection CreateServices(WorkerSettings settings)
+    private static ServiceCollection CreateServices(WorkerSettings settings, SiloConnectionStrings connectionStrings)
     {
-        var configuration = new ConfigurationBuilder().AddInMemoryCollection(settings.Configuration)
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(settings.Configuration).Add(connectionStrings)
             .AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(settings.Options))).Build();
         var services = new ServiceCollection();
         services.AddSingleton<IConfiguration>(configuration);
         services.AddOrleansClient(configuration, client => client
             .UseStaticClustering(SiloAddress.FromParsableString(settings.Gateway).Endpoint)
-            .AddClusterConnectionLostHandler((_, _) => Environment.Exit(CodeProcess.Disconnected)));
+            .Configure<ConnectionOptions>(connections => connections.OpenConnectionTimeout = ConnectTimeout)
+            .AddClusterConnectionLostHandler((_, _) => EndIfConnected(connectionStrings.Silo)));
         services.AddCluster(configuration);
         foreach (var file in settings.GrainAssemblies)
             services.AddSerializer(serializer => serializer.AddAssembly(Assembly.LoadFrom(file)));
@@ -122,8 +129,17 @@ internal static class WorkerProgram
         services.AddSingleton<IClusterMembershipService>(provider => provider.GetRequiredService<OwnSilo>());
         services.AddSingleton<IGrainServiceIds>(provider => provider.GetRequiredService<OwnSilo>());
         services.AddSingleton<ILoggerProvider, SiloLogs>();
+        services.AddSingleton<WorkerCalls>();
+        services.AddSingleton<IOutgoingGrainCallFilter, OwnOutputs>();
         services.AddKeyedSingleton<IGrainStorage, SiloStorage>("Default");
         return services;
+    }
+
+    /// <summary>The silo would wait for ever for the replies that were lost with the connection.</summary>
+    private static void EndIfConnected(OwnSilo? silo)
+    {
+        if (silo is not null)
+            Environment.Exit(CodeProcess.Disconnected);
     }
 
     private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder;

@@ -29,7 +29,8 @@ internal sealed class HostedDrivers(StreamServices services, IClusterMembershipS
     public async Task<DriverView> WatchAsync(string id)
     {
         var driver = _drivers[id];
-        await Task.WhenAny(driver.Running, driver.Progressed, Task.Delay(MaxWait, services.Time));
+        Task changed = Task.WhenAny(driver.Running, driver.Progressed).WaitAsync(MaxWait, services.Time);
+        await changed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         driver.Progressed = driver.Silos.Progressed.Next;
         var hasEnded = driver.Running.IsCompleted;
         await (hasEnded ? driver.Running : Task.CompletedTask);
