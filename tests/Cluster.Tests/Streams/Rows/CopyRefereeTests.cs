@@ -140,13 +140,13 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
     [LongFact]
     public async Task PaddedText_IsEqualOrRefusedByType()
     {
-        await ExecuteAsync("CREATE TABLE codes (id int PRIMARY KEY, code char(3)); INSERT INTO codes VALUES (1, 'ab'), (2, 'cab')");
-        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'codes')");
-        await Sql.BecomesAsync("SELECT count(*) FROM codes", "2");
+        await ExecuteAsync("CREATE TABLE pads (id int PRIMARY KEY, code char(3)); INSERT INTO pads VALUES (1, 'ab'), (2, 'cab')");
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('shop', 'pads')");
+        await Sql.BecomesAsync("SELECT count(*) FROM pads", "2");
         string[] equal =
         [
             "code = 'ab'", "code > 'ab'", "code LIKE 'a%'", "code ILIKE '%A%'", "rtrim(code) LIKE '%b'", "upper(code) = 'AB'",
-            "length(code) = 2", "code = (SELECT max(code) FROM codes)",
+            "length(code) = 2", "code = (SELECT max(code) FROM pads)",
         ];
         string[] refused =
         [
@@ -160,7 +160,7 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
             var copy = await endpoint.ConnectAsync(database);
             foreach (var condition in equal.Concat(refused))
             {
-                var query = $"SELECT id FROM codes WHERE {condition} ORDER BY code";
+                var query = $"SELECT id FROM pads WHERE {condition} ORDER BY code";
                 var (expected, (rows, error)) = (await ClusterEndpoint.ReadAsync(source, query), await TryAsync(copy, query));
                 var isRefused = refused.Contains(condition) && NamesType(error ?? "", "character");
                 Assert.True(rows == expected || isRefused, $"{database}: {query} gives {rows ?? error}, not {expected}");
@@ -168,7 +168,7 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
         }
 
         await Sql.RefusesAsync(
-            "CREATE STREAM other AS SELECT id FROM follow_postgres('shop', 'codes') WHERE code = 'ab '", "has the type character");
+            "CREATE STREAM other AS SELECT id FROM follow_postgres('shop', 'pads') WHERE code = 'ab '", "has the type character");
     }
 
     private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";

@@ -36,14 +36,14 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         await RunAsync(Posts);
         await ExecuteAsync("""
             CREATE TABLE coded (n int, code text GENERATED ALWAYS AS ('c' || n::text) STORED PRIMARY KEY);
-            CREATE TABLE keyless (n int, twice int GENERATED ALWAYS AS (2 * n) STORED);
-            ALTER TABLE coded REPLICA IDENTITY FULL; ALTER TABLE keyless REPLICA IDENTITY FULL;
+            CREATE TABLE unkeyed (n int, twice int GENERATED ALWAYS AS (2 * n) STORED);
+            ALTER TABLE coded REPLICA IDENTITY FULL; ALTER TABLE unkeyed REPLICA IDENTITY FULL;
             CREATE TABLE parted (id int PRIMARY KEY, origin bigint GENERATED ALWAYS AS (tableoid::bigint + id) STORED)
               PARTITION BY RANGE (id);
             CREATE TABLE parted_all PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (0);
-            INSERT INTO coded VALUES (1), (2); INSERT INTO keyless VALUES (1), (1), (2)
+            INSERT INTO coded VALUES (1), (2); INSERT INTO unkeyed VALUES (1), (1), (2)
             """);
-        string[] tables = [Table, "coded", "keyless", "parted"];
+        string[] tables = [Table, "coded", "unkeyed", "parted"];
         await MirrorAsync(tables);
         var catalog = Silos.Silos[0].Services.GetRequiredService<TableCatalog>();
         var first = Assert.Single(await FilesAsync());
@@ -51,7 +51,7 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         await RunAsync(Changes);
         await ExecuteAsync("""
             UPDATE coded SET n = 3 WHERE n = 1; DELETE FROM coded WHERE n = 2; INSERT INTO parted VALUES (1);
-            DELETE FROM keyless WHERE ctid = '(0,1)'; UPDATE keyless SET n = 3 WHERE n = 2
+            DELETE FROM unkeyed WHERE ctid = '(0,1)'; UPDATE unkeyed SET n = 3 WHERE n = 2
             """);
 
         foreach (var table in tables)

@@ -44,16 +44,16 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
     {
         var (log, output) = (_folder.Write("1.log", "a\nb\nc\nb\n"), _folder.File("out.csv"));
         await Sql.RunAsync("CREATE TABLE towns AS SELECT 'a' AS line, 'north' AS region");
-        await Sql.RunAsync($"CREATE STREAM early INTO '{output}' AS SELECT region FROM follow('{log}') JOIN towns USING (line)");
-        await Sql.BecomesAsync("FROM early", "north");
+        await Sql.RunAsync($"CREATE STREAM premature INTO '{output}' AS SELECT region FROM follow('{log}') JOIN towns USING (line)");
+        await Sql.BecomesAsync("FROM premature", "north");
 
         await Sql.RunAsync("INSERT INTO towns VALUES ('b', 'south')");
-        await Sql.BecomesAsync("FROM early", "north; south; south");
-        await Sql.RunAsync("ALTER STREAM early STOP");
+        await Sql.BecomesAsync("FROM premature", "north; south; south");
+        await Sql.RunAsync("ALTER STREAM premature STOP");
         await Sql.RunAsync("INSERT INTO towns VALUES ('c', 'west')");
-        await Sql.RunAsync("ALTER STREAM early START");
-        await Sql.BecomesAsync("FROM early", "north; south; south; west");
-        await Sql.RunAsync("DROP STREAM early");
+        await Sql.RunAsync("ALTER STREAM premature START");
+        await Sql.BecomesAsync("FROM premature", "north; south; south; west");
+        await Sql.RunAsync("DROP STREAM premature");
 
         Assert.Equal(["region", "north", "south", "south", "west"], await File.ReadAllLinesAsync(output, Token));
     }
@@ -161,20 +161,20 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
     public async Task Table_JoinedWithRowsThatAreKept_IsFollowed()
     {
         var log = _folder.Write("1.log", "a\nbb\n");
-        await Sql.RunAsync("CREATE TABLE prices AS SELECT 'a' AS line, 0.50 AS price, DATE '2024-01-01' AS day");
+        await Sql.RunAsync("CREATE TABLE tariffs AS SELECT 'a' AS line, 0.50 AS price, DATE '2024-01-01' AS day");
         var created = await Sql.ExecuteAsync(
             SqlQuery.FromText($"""
                 CREATE STREAM priced AS SELECT line, n * price
-                FROM (SELECT line, median(length(line))::INT AS n FROM follow('{log}') GROUP BY 1) JOIN prices USING (line)
+                FROM (SELECT line, median(length(line))::INT AS n FROM follow('{log}') GROUP BY 1) JOIN tariffs USING (line)
                 """),
             Token);
         Assert.DoesNotContain(created.Warnings, warning => warning.Contains("joined with", StringComparison.Ordinal));
         Assert.Equal("a,0.50", await Sql.TextAsync("FROM priced"));
 
-        await Sql.RunAsync("INSERT INTO prices VALUES ('bb', 2, NULL)");
+        await Sql.RunAsync("INSERT INTO tariffs VALUES ('bb', 2, NULL)");
         await Sql.BecomesAsync("FROM priced", "a,0.50; bb,4.00");
         await Sql.RunAsync("ALTER STREAM priced STOP");
-        await Sql.RunAsync("CREATE OR REPLACE TABLE prices AS SELECT 'bb' AS line, 1.25 AS price, DATE '2024-01-01' AS day");
+        await Sql.RunAsync("CREATE OR REPLACE TABLE tariffs AS SELECT 'bb' AS line, 1.25 AS price, DATE '2024-01-01' AS day");
         await Sql.RunAsync("ALTER STREAM priced START");
 
         await Sql.BecomesAsync("FROM priced", "bb,2.50");
