@@ -62,7 +62,7 @@ internal sealed record MemoryShares(long Limit, long Heap)
     /// <summary>A worker that fills its heap leaves room for a small one beside it.</summary>
     public long WorkerHeap => (CodeWorkers / 4 * 3) - WorkerOverhead;
 
-    /// <summary>.NET gives a heap three quarters of its container, so a limit for the heap alone stands for such a container.</summary>
+    /// <summary>.NET gives a heap three quarters of its container, so a heap limit alone implies a container of 4/3 of it.</summary>
     public static MemoryShares Of(long? container, long heap, bool isHeapLimited) =>
         new(container ?? (isHeapLimited ? heap / 3 * 4 : heap), heap);
 

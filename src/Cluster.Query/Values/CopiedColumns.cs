@@ -31,8 +31,11 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
             return text;
 
         var types = new TargetTypes(database, tables, text, parameters);
-        var check = new SourceTypeCheck(node => ColumnsOf(Text(node, "table_name") ?? "")
-            ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, Text(node, "table_name") ?? "") : null));
+        var check = new SourceTypeCheck(node =>
+        {
+            var name = Text(node, "table_name") ?? "";
+            return ColumnsOf(name) ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, name) : null);
+        });
         var refusal = QueryTree.IsAnalysable(query.Tree!) ? check.Follow(described ?? root) : null;
         if (isRequest)
             return WithSourceTypes(text, check);

@@ -54,7 +54,10 @@ internal sealed class IsolatedDriver(
                 (Record, _view, isCurrent) = (stored ?? Record with { Phase = StreamPhase.Running }, null, stored is not null);
             }
 
-            if (lost is null || !isCurrent || (lost.Blame is { } blame && !await CountAsync(blame)))
+            if (lost is null || !isCurrent)
+                return;
+
+            if (lost.Blame is { } blame && !await CountAsync(blame))
                 return;
         }
 

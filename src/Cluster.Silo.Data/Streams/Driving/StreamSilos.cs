@@ -53,13 +53,15 @@ internal sealed class StreamSilos(
 
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
-    public string? Problem => _problem?.Message ?? StorageProblem ?? Trouble?.Problem ?? Troubled?.Problem;
+    public string? Problem => BlockingProblem ?? Troubled?.Problem;
 
     public HeldEvent? Held => _problem is not null ? (_problem as HeldException)?.Held
         : Trouble is { } trouble ? trouble.Held
         : Troubled?.Held;
 
-    public bool IsStuck => (_problem?.Message ?? StorageProblem ?? Trouble?.Problem) is not null;
+    public bool IsStuck => BlockingProblem is not null;
+
+    private string? BlockingProblem => _problem?.Message ?? StorageProblem ?? Trouble?.Problem;
 
     public bool HasFault => (Held ?? Record.Held) is not null || Reports.Any(report => report.HasFault)
         || (IsStuck && services.Time.GetElapsedTime(_lastProgress).Ticks > PartInput.FaultAfter);

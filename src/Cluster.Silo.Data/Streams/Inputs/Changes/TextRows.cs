@@ -44,7 +44,10 @@ internal sealed class TextRows(IEnumerable<Func<string, string?>> conversions)
     {
         var isText = column is { Type: "text" or "character varying" or "name", Details: "" };
         var type = column is { Type: "bpchar", Details: "" } ? Cluster.Sql.Protocol.SourceType.Padded : column.Type + column.Details;
-        return chosen is null && !isText && TypeOf(column, null) is "VARCHAR" or "UUID" or "TIME" ? type : null;
+        if (chosen is not null || isText)
+            return null;
+
+        return TypeOf(column, null) is "VARCHAR" or "UUID" or "TIME" ? type : null;
     }
 
     /// <summary>Returns a function that gives the text for DuckDB, or null if the type cannot hold the value.</summary>
