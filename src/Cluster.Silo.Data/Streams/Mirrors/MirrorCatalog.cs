@@ -150,6 +150,7 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         return stamps;
     }
 
+    /// <summary>Adds a copy for each new table of the schemas. Returns whether the stamps are outdated.</summary>
     private async Task<bool> TryFindNewAsync(NpgsqlConnection connection, Stamp?[] stamps, CancellationToken cancellationToken)
     {
         if (Plan.Output.Schemas is [] || (_searchedAt is { } last && time.GetElapsedTime(last) < SearchInterval))
@@ -160,10 +161,18 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
         var found = await SchemaTables.FindAsync(
             connection, Plan.Output, events.Exclusions, copies.Select(one => one.Second?.Id ?? 0), copies.Select(one => one.First.Name),
             cancellationToken);
+        if (found is [])
+            return false;
+
+        // A table that has replaced another since the stamps would get a second copy, under a second name. The next search decides.
+        var later = await FindStampsAsync(connection, events.Tables, cancellationToken);
+        if (!later.Select(stamp => stamp?.Source).SequenceEqual(stamps.Select(stamp => stamp?.Source)))
+            return true;
+
         foreach (var copy in found.Take(MirrorPlan.MaxTables - copies.Count))
             events.Add(copy with { Request = Plan.RequestFor(copy.Name)?.Id ?? default });
 
-        return found.Count > 0;
+        return true;
     }
 
     private async Task<ReplicatedTable?> ReloadAsync(NpgsqlConnection connection, int number, Stamp? stamp, CancellationToken stop)
