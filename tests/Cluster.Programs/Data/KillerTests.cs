@@ -1,43 +1,18 @@
 using Cluster.Data;
 using Cluster.Graphs;
-using Cluster.Locks;
 using Cluster.Streams;
-using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Data;
 
-/// <summary>Uploaded code that ends its process, on silos with the heap that a container of 1 GiB gives them.</summary>
-public sealed class KillerTests : IAsyncLifetime
+/// <summary>Uploaded code that ends its process.</summary>
+public sealed class KillerTests : SmallSilosTestBase, IAsyncLifetime
 {
-    private readonly CancellationTokenSource _done = new();
-    private readonly List<LockHandle> _held = [];
-    private SiloProcesses _silos = null!;
-    private ClusterClient _cluster = null!;
-    private Task _writing = Task.CompletedTask;
-
-    private static CancellationToken Ended => TestContext.Current.CancellationToken;
-
-    private string Input => Path.Combine(_silos.Folder, "small.txt");
+    private string Input => Path.Combine(Silos.Folder, "small.txt");
 
     public async ValueTask InitializeAsync()
     {
-        _silos = await SiloProcesses.StartShippedAsync(Ended, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "30000000" });
-        _cluster = await _silos.ConnectAsync(Ended);
+        await StartSilosAsync([]);
         await File.WriteAllTextAsync(Input, "hello\nworlds\n", Ended);
-        for (var number = 0; number < 6; number++)
-            _held.Add(await _cluster.Locks.AcquireAsync($"held/{number}", Ended));
-
-        _writing = WriteAsync();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await using var silos = _silos;
-        await _done.CancelAsync();
-        await _writing;
-        _done.Dispose();
-        Assert.All(_held, held => Assert.True(held.IsHeld));
-        Assert.All(_silos.Silos, silo => Assert.False(silo.HasExited));
     }
 
     [LongFact(Timeout = 240_000)]
@@ -51,7 +26,7 @@ public sealed class KillerTests : IAsyncLifetime
     [LongestFact(Timeout = 400_000)]
     public async Task Killers_OneByOneAndTogether_FailOnlyTheirOwnJobs()
     {
-        var stream = await _cluster.Streams.From(new PushedEvents<Sale>()).GroupBy(sale => sale.Shop)
+        var stream = await Client.Streams.From(new PushedEvents<Sale>()).GroupBy(sale => sale.Shop)
             .Select(sales => new Sale(sales.Key, sales.Sum(sale => sale.Amount))).ToView("totals").StartAsync("totals", Ended);
         Killer[] fatal = [.. Enum.GetValues<Killer>().Except([Killer.Loop])];
         foreach (var killer in fatal)
@@ -69,23 +44,23 @@ public sealed class KillerTests : IAsyncLifetime
         Assert.False(looping.IsCompleted);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => looping);
-        await Eventually.TrueAsync(() => Logged("did not stop"), "the loop's worker is ended");
-        Assert.Equal([new Sale("north", fatal.Length)], await _cluster.Streams.ReadViewAsync<Sale>("totals", Ended));
+        await Eventually.TrueAsync(() => IsLogged("did not stop"), "the loop's worker is ended");
+        Assert.Equal([new Sale("north", fatal.Length)], await Client.Streams.ReadViewAsync<Sale>("totals", Ended));
     }
 
     [LongestFact(Timeout = 400_000)]
     public async Task Streams_WhoseCodeKills_FailOrStop_WhileAnotherCountsEachEventOnce()
     {
         const int Events = 300_000;
-        await _cluster.Streams.From(new NumberSequence(Events)).GroupBy(number => number % 2)
+        await Client.Streams.From(new NumberSequence(Events)).GroupBy(number => number % 2)
             .Select(numbers => new Sale($"{numbers.Key}", numbers.Count())).ToView("parity").StartAsync("parity", Ended);
-        var recursive = await _cluster.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Recursion, 1))
-            .To(new JsonOutput<int>(Path.Combine(_silos.Folder, "depths.json"))).StartAsync("recursive", Ended);
-        var growing = await _cluster.Streams.From(new NumberSequence(20_000_000)).KeyBy(number => number)
+        var recursive = await Client.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Recursion, 1))
+            .To(new JsonOutput<int>(Path.Combine(Silos.Folder, "depths.json"))).StartAsync("recursive", Ended);
+        var growing = await Client.Streams.From(new NumberSequence(20_000_000)).KeyBy(number => number)
             .Process<Seen, long>((number, key) => key.State = new Seen($"{number}".PadRight(200, 'x')))
-            .To(new JsonOutput<long>(Path.Combine(_silos.Folder, "seen.json"))).StartAsync("growing", Ended);
-        var looping = await _cluster.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Loop, 1))
-            .To(new JsonOutput<int>(Path.Combine(_silos.Folder, "loops.json"))).StartAsync("looping", Ended);
+            .To(new JsonOutput<long>(Path.Combine(Silos.Folder, "seen.json"))).StartAsync("growing", Ended);
+        var looping = await Client.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Loop, 1))
+            .To(new JsonOutput<int>(Path.Combine(Silos.Folder, "loops.json"))).StartAsync("looping", Ended);
 
         Assert.Contains("Killers.Depth", await ProblemAsync(recursive));
         Assert.Contains("memory", await ProblemAsync(growing));
@@ -94,15 +69,15 @@ public sealed class KillerTests : IAsyncLifetime
         Assert.Equal(StreamState.Stopped, (await looping.GetStatusAsync(Ended)).State);
         await Task.WhenAll(new[] { recursive, growing, looping }.Select(stream => stream.ForgetAsync(Ended)));
         await Eventually.GivesAsync(
-            () => _cluster.Streams.ReadViewAsync<Sale>("parity", Ended), rows => rows.Count(row => row.Amount == Events / 2) == 2);
+            () => Client.Streams.ReadViewAsync<Sale>("parity", Ended), rows => rows.Count(row => row.Amount == Events / 2) == 2);
     }
 
     [LongestFact(Timeout = 240_000)]
     public async Task Pregel_WhoseFunctionOverflowsItsStack_Fails_AndAnotherRuns()
     {
-        var edges = Path.Combine(_silos.Folder, "edges.csv");
+        var edges = Path.Combine(Silos.Folder, "edges.csv");
         await File.WriteAllTextAsync(edges, "from,to\na,b\nb,c\n", Ended);
-        await using var graph = await _cluster.Graphs.ReadAsync(edges, cancellationToken: Ended);
+        await using var graph = await Client.Graphs.ReadAsync(edges, cancellationToken: Ended);
 
         var failure = await Assert.ThrowsAnyAsync<ClusterException>(() => graph
             .Pregel<long>(_ => 1, _ => Killers.Run(Killer.Recursion, 1), Combine.Max, (_, message) => message, mostRounds: 5)
@@ -118,7 +93,7 @@ public sealed class KillerTests : IAsyncLifetime
     [LongestFact(Timeout = 240_000)]
     public async Task UploadedCalls_TakeLocksAndRunTransactions()
     {
-        await _cluster.Streams.From(new NumberSequence(20))
+        await Client.Streams.From(new NumberSequence(20))
             .SelectAsync(async (number, call) =>
             {
                 await using var held = await call.Cluster.Locks.AcquireAsync("shared", call.CancellationToken);
@@ -133,38 +108,19 @@ public sealed class KillerTests : IAsyncLifetime
             .GroupBy(sale => sale.Shop).Select(sales => new Sale(sales.Key, sales.Sum(sale => sale.Amount)))
             .ToView("called").StartAsync("called", Ended);
 
-        await Eventually.GivesAsync(() => _cluster.Streams.ReadViewAsync<Sale>("called", Ended), rows => rows is [{ Amount: 190 }]);
+        await Eventually.GivesAsync(() => Client.Streams.ReadViewAsync<Sale>("called", Ended), rows => rows is [{ Amount: 190 }]);
     }
 
-    private static async Task<string?> ProblemAsync(StreamJob stream)
-    {
-        while (await stream.GetStatusAsync(Ended) is { State: StreamState.Running })
-            await Task.Delay(250, Ended);
-
-        return (await stream.GetStatusAsync(Ended)).Problem;
-    }
-
-    private bool Logged(string text) => _silos.Silos.Any(silo => silo.Output.Contains(text, StringComparison.Ordinal));
-
-    private Task<long> CountAsync() => _cluster.Data.ReadText(Input).Where(line => line.Length > 1).CountAsync(Ended);
+    private Task<long> CountAsync() => Client.Data.ReadText(Input).Where(line => line.Length > 1).CountAsync(Ended);
 
     private Task<long> KillAsync(Killer killer, CancellationToken cancellationToken) =>
-        _cluster.Data.ReadText(Input).Where(line => Killers.Run(killer, line.Length) > 0).CountAsync(cancellationToken);
+        Client.Data.ReadText(Input).Where(line => Killers.Run(killer, line.Length) > 0).CountAsync(cancellationToken);
 
     private async Task FailJobAsync(Killer killer)
     {
         var failure = await Assert.ThrowsAsync<JobFailedException>(() => KillAsync(killer, Ended));
         TestContext.Current.TestOutputHelper!.WriteLine(failure.Message);
         Assert.All(Killers.Evidence(killer), evidence => Assert.Contains(evidence, failure.Message));
-    }
-
-    private async Task WriteAsync()
-    {
-        for (var number = 0; !_done.IsCancellationRequested; number++)
-        {
-            await _cluster.Registers.Get<int>($"written/{number % 20}").WriteAsync(number, cancellationToken: Ended);
-            await Task.Delay(100, Ended);
-        }
     }
 
     public sealed record Sale(string Shop, long Amount);

@@ -2,40 +2,19 @@ using System.Security.Cryptography;
 using Cluster.Data;
 using Cluster.Graphs;
 using Cluster.Learning;
-using Cluster.Locks;
 using Cluster.Sql;
 using Cluster.Streams;
-using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Data;
 
 /// <summary>Work that is larger than the memory of silos with 1 GiB, while a client holds locks and writes.</summary>
-public sealed class MemoryTests : IAsyncDisposable
+public sealed class MemoryTests : SmallSilosTestBase
 {
     private const int Rows = 1_500_000;
-    private readonly CancellationTokenSource _done = new();
-    private readonly List<LockHandle> _held = [];
-    private SiloProcesses _silos = null!;
-    private ClusterClient _cluster = null!;
-    private Task _writing = Task.CompletedTask;
 
-    private static CancellationToken Ended => TestContext.Current.CancellationToken;
+    protected override string[] NeverLogged => [nameof(OutOfMemoryException)];
 
-    private string Big => Path.Combine(_silos.Folder, "big.csv");
-
-    public async ValueTask DisposeAsync()
-    {
-        await _done.CancelAsync();
-        _done.Dispose();
-        if (_silos is null)
-            return;
-
-        await using var silos = _silos;
-        await _writing;
-        Assert.All(_held, held => Assert.True(held.IsHeld));
-        Assert.All(_silos.Silos, silo => Assert.False(silo.HasExited));
-        Assert.All(_silos.Silos, silo => Assert.DoesNotContain(nameof(OutOfMemoryException), silo.Output));
-    }
+    private string Big => Path.Combine(Silos.Folder, "big.csv");
 
     [LongestFact(Timeout = 600_000)]
     public async Task UploadedCode_BeyondItsShare_SpillsOrFailsWithTheReason()
@@ -55,7 +34,7 @@ public sealed class MemoryTests : IAsyncDisposable
         await GrowStateAsync();
 
         // No operator knows of this list.
-        var failure = await Assert.ThrowsAsync<JobFailedException>(() => _cluster.Data.ReadText(Big).GroupBy(line => line.Length > 0)
+        var failure = await Assert.ThrowsAsync<JobFailedException>(() => Client.Data.ReadText(Big).GroupBy(line => line.Length > 0)
             .Select(lines => lines.Aggregate(new List<string>(), (all, line) => Keep(all, line)).Count).ToListAsync(Ended));
         AssertMatches("The job .* ran out of memory on silo-.* MiB", failure.Message);
     }
@@ -66,23 +45,23 @@ public sealed class MemoryTests : IAsyncDisposable
         await StartAsync(isCompiledIn: false);
 
         var followed = $"follow('{Big}', columns = {{id: 'BIGINT', t: 'VARCHAR'}})";
-        await _cluster.Sql.ExecuteAsync(
+        await Client.Sql.ExecuteAsync(
             SqlQuery.FromText(
                 "CREATE STREAM pairs AS SELECT count(*) AS n, max(a.t || b.t) AS m "
                 + $"FROM {followed} a JOIN {followed} b ON a.id = b.id + 100000000"),
             Ended);
-        var problem = await ProblemAsync(_cluster.Streams.Get("pairs"));
+        var problem = await ProblemAsync(Client.Streams.Get("pairs"));
         AssertMatches("The stream pairs .* memory on silo-.* MiB.*[Aa]dd silos", problem);
 
         var graph = await Assert.ThrowsAnyAsync<ClusterException>(
-            () => _cluster.Graphs.ReadAsync(Big, new GraphOptions { From = "id", To = "t" }, Ended));
+            () => Client.Graphs.ReadAsync(Big, new GraphOptions { From = "id", To = "t" }, Ended));
         AssertMatches("The graph .* MiB.*Filter the edges", graph.Message);
 
         // Trees grow until each leaf of this noise is pure, and each node counts all classes.
-        var (noise, random) = (Path.Combine(_silos.Folder, "noise.csv"), new Random(1));
+        var (noise, random) = (Path.Combine(Silos.Folder, "noise.csv"), new Random(1));
         var rows = Enumerable.Range(0, 5_000).Select(_ => $"{random.Next()},c{random.Next(100)}");
         await File.WriteAllLinesAsync(noise, rows.Prepend("x,y"), Ended);
-        var table = await _cluster.Learning.ReadAsync(noise, cancellationToken: Ended);
+        var table = await Client.Learning.ReadAsync(noise, cancellationToken: Ended);
         var training = await Assert.ThrowsAnyAsync<ClusterException>(
             () => new RandomForestClassifier { NEstimators = 500 }.FitAsync(table, "y", cancellationToken: Ended));
         AssertMatches("The model would take .* MB.*Train on fewer rows", training.Message);
@@ -100,30 +79,17 @@ public sealed class MemoryTests : IAsyncDisposable
         Assert.Matches(pattern, error);
     }
 
-    private static async Task<string?> ProblemAsync(StreamJob stream)
-    {
-        while (await stream.GetStatusAsync(Ended) is { State: StreamState.Running })
-            await Task.Delay(250, Ended);
-
-        return (await stream.GetStatusAsync(Ended)).Problem;
-    }
-
     /// <param name="isCompiledIn">Whether the silos load these tests at their start, and so run their functions themselves.</param>
     private async Task StartAsync(bool isCompiledIn)
     {
         var tests = typeof(MemoryTests).Assembly.Location;
-        var settings = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "30000000" };
+        var settings = new Dictionary<string, string>();
         if (isCompiledIn)
             (settings["Cluster__Sagas__Assemblies__0"], settings["Cluster__Data__AllowUploads"]) = (tests, "false");
 
-        _silos = await SiloProcesses.StartShippedAsync(Ended, settings);
-        File.Copy(tests, Path.Combine(_silos.JobAssemblies, Path.GetFileName(tests)));
+        await StartSilosAsync(settings);
+        File.Copy(tests, Path.Combine(Silos.JobAssemblies, Path.GetFileName(tests)));
         await File.WriteAllLinesAsync(Big, Enumerable.Range(0, Rows).Select(LineOf).Prepend("id,t"), Ended);
-        _cluster = await _silos.ConnectAsync(Ended);
-        for (var number = 0; number < 6; number++)
-            _held.Add(await _cluster.Locks.AcquireAsync($"held/{number}", Ended));
-
-        _writing = WriteAsync();
 
         static string LineOf(int id) =>
             $"{id},{string.Concat(Enumerable.Repeat(Convert.ToHexString(SHA256.HashData(BitConverter.GetBytes(id))), 6))}";
@@ -131,38 +97,24 @@ public sealed class MemoryTests : IAsyncDisposable
 
     private async Task SortAndJoinAsync()
     {
-        var sorted = Path.Combine(_silos.Folder, "sorted.json");
-        await _cluster.Data.ReadText(Big).OrderBy(line => line[^3..]).WriteJsonAsync(sorted, Ended);
+        var sorted = Path.Combine(Silos.Folder, "sorted.json");
+        await Client.Data.ReadText(Big).OrderBy(line => line[^3..]).WriteJsonAsync(sorted, Ended);
         Assert.Equal(Rows + 1, File.ReadLines(sorted).Count());
 
-        var small = Path.Combine(_silos.Folder, "small.txt");
+        var small = Path.Combine(Silos.Folder, "small.txt");
         await File.WriteAllTextAsync(small, "seventh\n", Ended);
-        var failure = await Assert.ThrowsAsync<JobFailedException>(() => _cluster.Data.ReadText(Big)
-            .Join(_cluster.Data.ReadText(small), _ => 7, line => line.Length, (line, _) => line.Length).CountAsync(Ended));
+        var failure = await Assert.ThrowsAsync<JobFailedException>(() => Client.Data.ReadText(Big)
+            .Join(Client.Data.ReadText(small), _ => 7, line => line.Length, (line, _) => line.Length).CountAsync(Ended));
         AssertMatches("The job .* needs too much memory on silo-.*the key '7' has more than .* MiB. Swap the two sides", failure.Message);
     }
 
     private async Task GrowStateAsync()
     {
-        var stream = await _cluster.Streams.From(new NumberSequence(20_000_000)).KeyBy(number => number)
+        var stream = await Client.Streams.From(new NumberSequence(20_000_000)).KeyBy(number => number)
             .Process<KillerTests.Seen, long>((number, key) => key.State = new($"{number}".PadRight(200, 'x')))
-            .To(new JsonOutput<long>(Path.Combine(_silos.Folder, "seen.json"))).StartAsync("growing", Ended);
+            .To(new JsonOutput<long>(Path.Combine(Silos.Folder, "seen.json"))).StartAsync("growing", Ended);
 
         AssertMatches("The stream growing .* memory on silo-.* MiB.*[Aa]dd silos", await ProblemAsync(stream));
         await stream.ForgetAsync(Ended);
-    }
-
-    private async Task WriteAsync()
-    {
-        var slowest = TimeSpan.Zero;
-        for (var number = 0; !_done.IsCancellationRequested; number++)
-        {
-            var began = TimeProvider.System.GetTimestamp();
-            await _cluster.Registers.Get<int>($"written/{number % 20}").WriteAsync(number, cancellationToken: Ended);
-            slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, TimeProvider.System.GetElapsedTime(began).Ticks));
-            await Task.Delay(100, Ended);
-        }
-
-        TestContext.Current.TestOutputHelper!.WriteLine($"The slowest write took {slowest.TotalMilliseconds:N0} ms.");
     }
 }
