@@ -21,6 +21,7 @@ internal sealed class SiloUploads(
 
     private static readonly ConcurrentDictionary<string, LocalAssembly> Opened = [];
     private readonly ConcurrentDictionary<string, bool> _foreignBuilds = [];
+    private volatile Fetched? _last;
 
     /// <summary>Why this silo refuses to accept and run uploads, or null if it allows them.</summary>
     public string? Refusal => RefusalOf(silo.Name, options.Value.AllowUploads, endpoints.Value);
@@ -53,7 +54,17 @@ internal sealed class SiloUploads(
         if (Refusal is { } refusal)
             throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {assembly} is refused. {refusal}");
 
-        return await ReadAsync(assembly, () => store.ReadAsync(assembly, IsOwn));
+        if (_last is { } last && last.Name == assembly)
+            return last.Build;
+
+        _last = null;
+        var build = await ReadAsync(assembly, () => store.ReadAsync(assembly, IsOwn));
+
+        // A name is the hash of its build, and each job loads it several times. Only a worker keeps it, because an idle worker ends.
+        if (MemoryShares.Current.IsWorker)
+            _last = new(assembly, build);
+
+        return build;
     }
 
     /// <summary>
@@ -111,4 +122,6 @@ internal sealed class SiloUploads(
 
     private static LocalAssembly? Own(string name) =>
         Program[name].FirstOrDefault(File.Exists) is { } path ? Opened.GetOrAdd(path, _ => new LocalAssembly(path)) : null;
+
+    private sealed record Fetched(string Name, UploadedBuild Build);
 }
