@@ -26,6 +26,7 @@ var arguments = new RootCommand("Measures Cluster beside its peers, in the same 
     WordCountCommand.Create(),
     CoreCommand.Create(),
     PipelinesCommand.Create(),
+    WorkersCommand.Create(),
     RegistersCommand.Create(),
     RegisterSizeCommand.Create(),
     IdleCommand.Create(),

@@ -62,7 +62,7 @@ internal static class StreamThroughput
             Figures.Add($"{keys:N0} keys", name, ("rate", "million/s", rates.Skip(1)));
     }
 
-    private static async Task<Counts> CountAsync(
+    public static async Task<Counts> CountAsync(
         ClusterStreams streams, StreamOutputs counts, Func<StreamStatus, bool> isDone, CancellationToken cancellationToken)
     {
         await using var stream = await MeasuredStream.StartAsync(counts, cancellationToken);
