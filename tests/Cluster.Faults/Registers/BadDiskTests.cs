@@ -31,7 +31,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
             await _cluster.DisposeAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TwoOfThreeDisks_Lost_HealthLogsAndErrorsNameTheRemedy_UntilOneIsBack()
     {
         const string Remedy = "'cluster recover'";

@@ -14,7 +14,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Silos_ReplacedOneAtATimeUnderLoad_LoseNoWriteAndNoLease()
     {
         await using var cluster = await NodeCluster.ShippedAsync();

@@ -42,7 +42,7 @@ public sealed class ServerFaultTests : IDisposable
         Assert.Equal("in pg", await ExecuteAsync(grainsAgain, "select value from kept"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("redis")]
     [InlineData("pg")]
     public async Task Kill9_OfAServer_IsAnsweredByOneAtTheSameAddress(string server)

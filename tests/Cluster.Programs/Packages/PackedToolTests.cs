@@ -37,7 +37,7 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Tool_InAnEmptyFolder_RunsAClusterFromUpToDown()
     {
         Assert.Contains(

@@ -29,7 +29,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ProgramsOfTheReadme_OverPackagesInEmptyFolders_CompileAndSayWhatTheyDid()
     {
         var programs = CSharp().Matches(
