@@ -13,7 +13,7 @@ public abstract class SmallSilosTestBase : IAsyncDisposable
 
     protected static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    protected SiloProcesses Silos { get; private set; } = null!;
+    private protected SiloProcesses Silos { get; private set; } = null!;
 
     protected ClusterClient Client { get; private set; } = null!;
 
