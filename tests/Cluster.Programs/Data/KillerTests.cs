@@ -51,8 +51,10 @@ public sealed class KillerTests : SmallSilosTestBase, IAsyncLifetime
     [LongestFact(Timeout = 400_000)]
     public async Task Streams_WhoseCodeKills_FailOrStop_WhileAnotherCountsEachEventOnce()
     {
-        const int Events = 300_000;
-        await Client.Streams.From(new NumberSequence(Events)).GroupBy(number => number % 2)
+        // So many events cross between the silos that their workers open links.
+        const int Events = 6_000_000;
+        await Client.Streams.From(new NumberSequence(Events)).KeyBy(number => number % 1000)
+            .Process<long, long>((number, key) => key.Emit(number)).GroupBy(number => number % 2)
             .Select(numbers => new Sale($"{numbers.Key}", numbers.Count())).ToView("parity").StartAsync("parity", Ended);
         var recursive = await Client.Streams.From(new NumberSequence(5)).Select(number => Killers.Run(Killer.Recursion, 1))
             .To(new JsonOutput<int>(Path.Combine(Silos.Folder, "depths.json"))).StartAsync("recursive", Ended);

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Silo.Compute;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -19,6 +20,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
     private readonly StreamServices _services;
     private readonly StreamCode _code;
     private readonly StreamMember _member;
@@ -199,6 +201,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private async Task SendAsync(string silo)
     {
         var host = _services.Hosts.At(silo);
+        var route = new LinkRoute(_services.Links, host.OfferAsync);
         while (!_stopping.IsCancellationRequested)
         {
             var changed = _changed.Next;
@@ -217,7 +220,12 @@ internal sealed class HostedStream : IAsyncDisposable
 
             try
             {
-                var next = await host.DeliverAsync(Plan.Name, messages);
+                var next = await route.AskAsync(
+                    LinkKind.StreamMessages, new StreamDelivery(Plan.Name, messages), DeliveryTimeout,
+                    sent => host.DeliverAsync(sent.Stream, sent.Messages));
+
+                // The reader of a link must not wait for the member, which may be running the user's code.
+                await Task.Yield();
                 _member.Acknowledge(share.Run, to, next);
                 if (next.Count > 0 && messages.Any(message => next.GetValueOrDefault(message.Edge) > message.Number))
                 {

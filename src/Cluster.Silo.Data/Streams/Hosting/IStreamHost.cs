@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Streams.Protocol;
 using Orleans.Concurrency;
 using Orleans.Services;
@@ -23,6 +24,10 @@ internal interface IStreamHost : IGrainService
     [Alias("Deliver"), ResponseTimeout("00:00:10")]
     Task<Dictionary<int, long>> DeliverAsync(string stream, [Immutable] IReadOnlyList<StreamMessage> messages);
 
+    /// <summary>How to open a link for <see cref="StreamDelivery"/>, or null if the silo accepts none.</summary>
+    [Alias("Offer"), ResponseTimeout("00:00:10")]
+    Task<LinkOffer?> OfferAsync();
+
     /// <summary>The silo's rows of a view at a committed epoch. Null when the silo is not in the run, or is past the epoch.</summary>
     [Alias("ReadView"), ResponseTimeout("00:00:20")]
     Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch);
@@ -35,6 +40,10 @@ internal interface IStreamHost : IGrainService
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(string stream, long run);
 }
+
+/// <summary>The arguments of <see cref="IStreamHost.DeliverAsync"/> on a link.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamDelivery")]
+internal sealed record StreamDelivery([property: Id(0)] string Stream, [property: Id(1)] IReadOnlyList<StreamMessage> Messages);
 
 /// <summary>A silo's response to a driver.</summary>
 /// <param name="IsOver">False if the operation is still running, so that the driver must poll again.</param>

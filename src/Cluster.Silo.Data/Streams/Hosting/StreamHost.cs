@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Silo.Compute;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
@@ -6,10 +7,18 @@ namespace Cluster.Silo.Streams.Hosting;
 
 /// <inheritdoc cref="IStreamHost"/>
 internal sealed class StreamHost(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, HostedStreams local, CodeWorkers workers, TimeProvider time)
-    : GrainService(id, silo, loggers), IStreamHost
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, HostedStreams local, CodeWorkers workers, TimeProvider time,
+    Links? links = null) : GrainService(id, silo, loggers), IStreamHost
 {
     private readonly IsolatedWork<HostedStreams> _streams = new(workers, local, time);
+
+    public override Task Start()
+    {
+        var own = this.AsReference<IStreamHost>();
+        links?.Handle<StreamDelivery, Dictionary<int, long>>(
+            LinkKind.StreamMessages, (link, sent) => link.IsFromProgram ? null : own.DeliverAsync(sent.Stream, sent.Messages));
+        return base.Start();
+    }
 
     public override async Task Stop()
     {
@@ -26,6 +35,8 @@ internal sealed class StreamHost(
 
     public Task<Dictionary<int, long>> DeliverAsync(string stream, IReadOnlyList<StreamMessage> messages) =>
         _streams.CallAsync(stream, host => host.DeliverAsync(stream, messages), []);
+
+    public Task<LinkOffer?> OfferAsync() => Task.FromResult(links?.Offer);
 
     public Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch) =>
         _streams.CallAsync(stream, host => host.ReadViewAsync(stream, view, run, epoch), null);

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Messaging.Hosting;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
@@ -34,6 +35,12 @@ internal sealed class StreamServices(
     private readonly ConcurrentDictionary<string, (Guid Revision, StreamCode Code)> _loaded = [];
 
     public SiloCalls<IStreamHost> Hosts { get; } = hosts;
+
+    /// <summary>
+    /// The links for a stream's messages. They save a code worker the way through its own silo. A silo uses none, because large messages
+    /// would delay its replicas.
+    /// </summary>
+    public Links? Links => MemoryShares.Current.IsWorker ? provider.GetService<Links>() : null;
 
     public TimeProvider Time { get; } = time;
 

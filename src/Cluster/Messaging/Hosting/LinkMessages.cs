@@ -10,6 +10,7 @@ internal enum LinkKind : byte
     ParticipantRequests = 20,
     ParticipantAnswers = 21,
     GrainCalls = 22,
+    StreamMessages = 23,
 }
 
 /// <summary>Describes how to open a link to a silo.</summary>

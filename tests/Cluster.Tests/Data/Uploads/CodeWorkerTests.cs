@@ -1,6 +1,8 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Storage;
+using Cluster.Silo.Streams.Hosting;
 using Cluster.Tests.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -40,6 +42,18 @@ public sealed class CodeWorkerTests(StreamSilos silos)
 
         Assert.Equal(suspects.GroupOf(CodeWork.Job("new", "build")), suspects.GroupOf(ended));
         Assert.NotEqual(suspects.GroupOf(ended), suspects.GroupOf(running));
+    }
+
+    [Fact]
+    public async Task StreamMessages_OverALink_AreAnswered()
+    {
+        var hosts = silos.Silos[0].Services.GetRequiredService<SiloCalls<IStreamHost>>();
+        var links = silos.Client.Locks.Session.Links!;
+        var link = await links.OpenAsync(hosts.At(hosts.Active[0]).OfferAsync);
+
+        var answer = await links.AskAsync(link!, LinkKind.StreamMessages, new StreamDelivery("unknown", []), TimeSpan.FromMinutes(1));
+
+        Assert.Empty(links.Decode<Dictionary<int, long>>(Assert.IsType<byte[]>(answer)));
     }
 
     [Fact]
