@@ -36,7 +36,7 @@ internal static class WorkersCommand
         foreach (var keys in (int[])[10_000, 1_000_000])
         {
             await CompareAsync($"CountByKey, {keys:N0} keys", runs, cluster => CountAsync(cluster, Clicks.Counted, Events, keys));
-            await CompareAsync($"Process, {keys:N0} keys", runs, cluster => CountAsync(cluster, Clicks.Processed, Events / 3, keys));
+            await CompareAsync($"Process, {keys:N0} keys", runs, cluster => CountAsync(cluster, Clicks.Processed, Events / 2, keys));
         }
 
         async Task CompareAsync(string workload, int times, Func<ClusterClient, Task<string>> work)
