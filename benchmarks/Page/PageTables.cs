@@ -21,7 +21,7 @@ internal static class PageTables
             $"{Transfers} --only skewed alone"),
         new("wordcount", "seconds", ["time"], "wordcount", "wordcount --different --mb 98"),
         new("pipelines", "seconds", ["time"], "pipelines"),
-        new("workers", "", ["time", "processor"], "workers") { Layout = PageLayout.Variants },
+        new("workers", "time, processor", ["time", "processor"], "workers") { Layout = PageLayout.Variants },
         new("sql", "seconds", ["time"], "sql --rows 7 --formats parquet", "sql --rows 70 --formats parquet --only top --warm-up 15"),
         new("spark", "", ["time", "memory"], "spark", "streams --only sql"),
         new("stores", "seconds", ["time"], "stores") { Layout = PageLayout.Variants },
