@@ -88,7 +88,12 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
 
         var known = events.Tables.Select(copy => copy.Name).ToList();
         foreach (var (name, table) in listed.ExceptBy(known, one => one.Name, StringComparer.OrdinalIgnoreCase))
-            events.Add(new(name, [table.Name], CopyPhase.Waiting) { Request = Plan.RequestFor(name)?.Id ?? default });
+            Add(new(name, [table.Name], CopyPhase.Waiting));
+
+        // No search would find the copy of a table that was dropped or renamed right after the statement, and nothing would drop it.
+        var taken = events.Tables.Select(copy => copy.Name).Concat(Plan.Output.Removed).ToList();
+        foreach (var copy in events.IsRevised ? Plan.Output.Found.ExceptBy(taken, one => one.Name, StringComparer.OrdinalIgnoreCase) : [])
+            Add(new(copy.Name, [copy.Source], CopyPhase.Waiting) { IsFound = true, Id = copy.Id });
     }
 
     /// <summary>Follows the migrations since the last call, and finds new tables.</summary>
@@ -118,6 +123,8 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
                 events.Set(number, copy.Waiting(DescribeDelay(copy)));
         }
     }
+
+    private void Add(MirroredTable copy) => events.Add(copy with { Request = Plan.RequestFor(copy.Name)?.Id ?? default });
 
     private string DescribeDelay(MirroredTable copy) => FormattableString.Invariant(
         $"{copy.Cause} It has used its {SnapshotBudget.Snapshots} snapshots, and takes the next at {copy.Budget.NextAt:u}. ").TrimStart()
@@ -170,7 +177,7 @@ internal sealed class MirrorCatalog(MirrorEvents events, TimeProvider time)
             return true;
 
         foreach (var copy in found.Take(MirrorPlan.MaxTables - copies.Count))
-            events.Add(copy with { Request = Plan.RequestFor(copy.Name)?.Id ?? default });
+            Add(copy);
 
         return true;
     }

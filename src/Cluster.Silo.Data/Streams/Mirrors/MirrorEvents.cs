@@ -20,6 +20,9 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
 
     public MirrorPlan Plan => plan;
 
+    /// <summary>Whether a statement has created or changed the plan since the position was stored.</summary>
+    public bool IsRevised { get; } = start.Mirror?.Revision != plan.Stream.Revision;
+
     /// <summary>The place in the log. It is valid if <see cref="LogPosition.IsCopied"/> is set.</summary>
     public LogPosition At { get; set; } = start;
 

@@ -57,7 +57,13 @@ internal sealed record MirrorOutput(string[] Tables) : StreamSink<RowChange<Data
 
     /// <summary>What the statements found to leave out. It may be renamed before the stream first sees it.</summary>
     public LeftOutName[] LeftOut { get; init; } = [];
+
+    /// <summary>The copies that statements have created for the schemas. A source may be gone before the stream first sees it.</summary>
+    public FoundCopy[] Found { get; init; } = [];
 }
+
+/// <summary>The name of a copy, and the name and the ID of its source.</summary>
+internal sealed record FoundCopy(string Name, string Source, uint Id);
 
 /// <summary>Tables of a schema, or their columns. A <c>*</c> in either name matches any string.</summary>
 internal sealed record NamePattern(string Schema, string Table, string? Column);

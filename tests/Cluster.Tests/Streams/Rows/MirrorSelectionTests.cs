@@ -41,6 +41,23 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
     }
 
     [LongFact]
+    public async Task Schema_MigratedBeforeTheStreamFirstSeesIt_LeavesNoEmptyCopyBehind()
+    {
+        await ExecuteAsync("CREATE SCHEMA early; CREATE SCHEMA late; CREATE TABLE early.kept (id int PRIMARY KEY);"
+            + "CREATE TABLE late.gone (id int PRIMARY KEY); CREATE TABLE late.before (id int PRIMARY KEY)");
+        await Sql.RunAsync($"CREATE STREAM {Name} WITH (prefix = 'unseen_') MIRROR follow_postgres('shop', 'early.*')");
+        await FollowsAsync("unseen_kept", "early.kept");
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+        await Sql.RunAsync($"ALTER STREAM {Name} ADD follow_postgres('shop', 'late.*')");
+        await HasTablesAsync("unseen_", "before gone kept");
+
+        await ExecuteAsync("DROP TABLE late.gone; ALTER TABLE late.before RENAME TO after");
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+
+        await HasTablesAsync("unseen_", "after kept");
+    }
+
+    [LongFact]
     public async Task TakenName_IsRefusedWithItsStream_UnlessItIsTheMirrorsUnchangedFormerCopy()
     {
         var create = $"CREATE STREAM {Name} WITH (prefix = 'pagila_') MIRROR follow_postgres('shop', 'pagila.*')";

@@ -22,7 +22,11 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 internal sealed class CheckedCopies(MirrorOutput output)
 {
     /// <summary>The mirror's settings with the statement's schemas and options.</summary>
-    public MirrorOutput Output => output with { LeftOut = Exclusions.Known };
+    public MirrorOutput Output => output with
+    {
+        LeftOut = Exclusions.Known,
+        Found = [.. Found.UnionBy(output.Found, copy => copy.Name, StringComparer.OrdinalIgnoreCase)],
+    };
 
     public Exclusions Exclusions { get; } = new(output, []);
 
@@ -30,6 +34,9 @@ internal sealed class CheckedCopies(MirrorOutput output)
     public List<string> Secrets { get; } = [];
 
     public List<(string Name, DatabaseTable Table)> Listed { get; } = [];
+
+    /// <summary>The other tables of the schemas.</summary>
+    public List<FoundCopy> Found { get; } = [];
 
     /// <summary>The copies that can be filled now, including those of the schemas.</summary>
     public List<(SqlSink Copy, DatabaseColumn[] Columns)> Fit { get; } = [];
@@ -99,6 +106,7 @@ internal sealed class MirrorPreparation(
 
         foreach (var table in others)
         {
+            found.Found.Add(new(table.Name, table.Sources[0], table.Id));
             var source = new SqlSource(SqlSourceKind.Postgres, table.Sources[0]) { Server = plan.Source.Database };
             await CheckAsync(connection, source, new(SqlSinkKind.KeyedTable, table.Name), found, attempt, stop);
         }
