@@ -119,7 +119,10 @@ public sealed class SharedNothingTests : IDisposable
         Assert.True(await HasOpenUploadAsync(server));
         Assert.Equal(old, await server.RcloneAsync("cat", "server:lake/out.csv"));
 
-        var writer = int.Parse(Path.GetFileName(Directory.GetFiles(held).Single()), CultureInfo.InvariantCulture);
+        // The writer is a code worker, which ends with its silo.
+        var status = await File.ReadAllLinesAsync($"/proc/{Path.GetFileName(Directory.GetFiles(held).Single())}/status", Token);
+        var parent = status.Single(line => line.StartsWith("PPid:", StringComparison.Ordinal));
+        var writer = int.Parse(parent["PPid:".Length..], CultureInfo.InvariantCulture);
         Assert.Single(silos.Silos.IntersectBy([writer], silo => silo.Id)).Kill();
         await writing;
 
