@@ -45,6 +45,9 @@ internal sealed class OwnSilo(WorkerSettings settings, IServiceProvider services
         }
     }
 
+    /// <summary>Makes a call and blocks. The call must not need the caller's scheduler, which may run only one task at a time.</summary>
+    public T Ask<T>(Func<IWorkerGate, Task<T>> call) => Task.Run(() => call(Gate)).GetAwaiter().GetResult();
+
     public GrainId IdOf(Type service, SiloAddress silo) =>
         SystemTargetGrainId.Create(GrainId.Parse(settings.GrainServices[service.FullName!], provider: null).Type, silo).GrainId;
 

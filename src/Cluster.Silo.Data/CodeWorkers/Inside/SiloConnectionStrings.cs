@@ -15,7 +15,7 @@ internal sealed class SiloConnectionStrings : ConfigurationProvider, IConfigurat
     public override bool TryGet(string key, out string? value)
     {
         value = Silo is { } silo && key.StartsWith(Section, StringComparison.OrdinalIgnoreCase)
-            ? silo.Gate.FindConnectionStringAsync(silo.Key, key[Section.Length..]).GetAwaiter().GetResult()
+            ? silo.Ask(gate => gate.FindConnectionStringAsync(silo.Key, key[Section.Length..]))
             : null;
         return value is not null;
     }

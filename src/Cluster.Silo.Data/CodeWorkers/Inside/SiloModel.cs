@@ -11,5 +11,5 @@ internal sealed class SiloModel(OwnSilo silo, ModelUpload file, ModelDescription
     public override ModelDescription Description => description;
 
     public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) =>
-        silo.Gate.PredictAsync(silo.Key, file, JsonSerializer.SerializeToUtf8Bytes(rows)).GetAwaiter().GetResult();
+        silo.Ask(gate => gate.PredictAsync(silo.Key, file, JsonSerializer.SerializeToUtf8Bytes(rows)));
 }
