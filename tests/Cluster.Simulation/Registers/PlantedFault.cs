@@ -34,4 +34,10 @@ internal enum PlantedFault
 
     /// <summary>A restarted replica does not treat a truncated log tail as possible data loss.</summary>
     IgnoresCutTail,
+
+    /// <summary>A leader that changes nothing takes another proposer's open proposal as a confirmation of its value.</summary>
+    ConfirmsOverOpenProposal,
+
+    /// <summary>A leader proposes on the value that it remembers as if it had just read it.</summary>
+    LeadsUnguarded,
 }

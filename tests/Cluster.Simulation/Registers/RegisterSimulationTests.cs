@@ -55,6 +55,8 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]
     [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 524)]
     [InlineData(PlantedFault.AcceptsOldEpochs, "not linearizable", 542)]
+    [InlineData(PlantedFault.ConfirmsOverOpenProposal)]
+    [InlineData(PlantedFault.LeadsUnguarded)]
     [InlineData(PlantedFault.AnswersBeforeSync)]
     [InlineData(PlantedFault.VotesBeforeCaughtUp)]
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]

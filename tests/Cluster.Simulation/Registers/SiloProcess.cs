@@ -49,7 +49,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                 OnCall(from, call);
                 break;
             case AnswerMessage answer when _proposersById.TryGetValue(answer.Proposer, out var proposer):
-                proposer.Receive(answer.Replica, answer.Attempt, answer.Response);
+                proposer.Receive(answer.Replica, answer.Attempt, AsSeenBy(proposer, answer.Response));
                 Send(proposer);
                 break;
             case JoinMessage join:
@@ -105,8 +105,18 @@ internal sealed class SiloProcess : ISimulatedProcess
         var request = call.Request;
         if (_registers.Fault == PlantedFault.AcceptsOldEpochs && request.Epoch < _replica.Epoch)
             request = request with { Epoch = _replica.Epoch };
+        if (_registers.Fault == PlantedFault.LeadsUnguarded && request is ProposeRequest propose)
+            request = propose with { Proposal = propose.Proposal with { Guarded = false } };
         var result = _replica.Handle(request);
         Hold(result, () => World.Network.Send(_node, from, new AnswerMessage(message.Proposer, _node.Name, call.Attempt, result.Response)));
+    }
+
+    private ReplicaResponse AsSeenBy(RegisterProposer proposer, ReplicaResponse response)
+    {
+        var isForeign = proposer.Lead is { } lead && response.State.Open is { } open && open.Ballot != lead.Ballot;
+        return _registers.Fault == PlantedFault.ConfirmsOverOpenProposal && isForeign
+            ? response with { State = response.State with { Accepted = null } }
+            : response;
     }
 
     private void OnJoin(SimulatedNode from, ReplicaConfiguration configuration)

@@ -18,6 +18,44 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
+    public void Update_ThatChangesNothing_KeepsTheLeadThatItHasWon()
+    {
+        var (earlier, proposer) = (_harness.AddProposer(), _harness.AddProposer());
+        _harness.RunUntilDone(earlier.Write([1]));
+        _harness.RunRound();
+
+        Assert.Equal(1, _harness.RunUntilDone(proposer.Update(_ => null)));
+        Assert.Equal(1, _harness.RunUntilDone(proposer.Write([2])));
+    }
+
+    [Fact]
+    public void Update_ThatChangesNothingBeforeTheLastCommitArrives_TakesOneRoundTrip()
+    {
+        var proposer = _harness.AddProposer();
+        _harness.RunUntilDone(proposer.Write([1]));
+        Assert.All(proposer.TakeCalls(), lost => Assert.IsType<CommitRequest>(lost.Request));
+        var unchanged = proposer.Update(_ => null);
+
+        Assert.Equal(1, _harness.RunUntilDone(unchanged));
+        Assert.Equal([1], unchanged.Result!.Value!);
+        Assert.Equal(1, _harness.RunUntilDone(proposer.Write([2])));
+    }
+
+    [Fact]
+    public void Update_ThatChangesNothingAfterAnotherProposersWrite_SeesThatWrite()
+    {
+        var (former, other) = (_harness.AddProposer(), _harness.AddProposer());
+        _harness.RunUntilDone(former.Update(_ => null));
+        _harness.RunUntilDone(other.Write([2]));
+        Assert.All(other.TakeCalls(), lost => Assert.IsType<CommitRequest>(lost.Request));
+        var unchanged = former.Update(_ => null);
+
+        _harness.RunUntilDone(unchanged);
+
+        Assert.Equal([2], unchanged.Result!.Value!);
+    }
+
+    [Fact]
     public void Read_OfAQuietRegister_TakesOneRoundTrip()
     {
         var (writer, reader) = (_harness.AddProposer(), _harness.AddProposer());

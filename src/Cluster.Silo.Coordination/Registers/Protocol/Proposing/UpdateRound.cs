@@ -93,18 +93,22 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
             case Phase.Proposing:
                 OnOwnChosen();
                 break;
-            case Phase.Confirming
-                when Agreed.Any(answer => answer.State.Current.Version != _known.Version || answer.State.Open is not null):
+            case Phase.Confirming when !Agreed.All(answer => Confirms(answer.State)):
                 Prepare();
                 break;
             default:
-                Complete();
+                CompleteUnchanged();
                 break;
         }
     }
 
     protected override ProposeRequest WithBase(ProposeRequest request) =>
         request with { BaseValue = _phase == Phase.Proposing ? _ownBase : _known };
+
+    /// <summary>Whether a replica has the known value and nothing later. Its commit may still be on the way.</summary>
+    private bool Confirms(RegisterState state) => state.Open is { } open
+        ? (open.Ballot, open.Result.Version) == (_ballot, _known.Version)
+        : state.Current.Version == _known.Version;
 
     private void Prepare()
     {
@@ -199,7 +203,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         }
         else if (_phase == Phase.Finishing || Count(state => state.Current.Version == _known.Version) >= Quorum)
         {
-            Complete();
+            CompleteUnchanged();
         }
         else
         {
@@ -220,6 +224,13 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     {
         Proposer.Lead = new RegisterLead(_ballot, _ownProposal!.Result);
         Proposer.Announce(new CommitRequest(Epoch, Proposer.Register, _ballot, _ownProposal.Result.Version));
+        Complete();
+    }
+
+    /// <summary>The next change can use our ballot, because we have proposed no successor of the known value under it.</summary>
+    private void CompleteUnchanged()
+    {
+        Proposer.Lead = new RegisterLead(_ballot, _known);
         Complete();
     }
 
