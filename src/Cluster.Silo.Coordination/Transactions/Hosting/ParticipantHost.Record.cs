@@ -10,14 +10,15 @@ internal sealed partial class ParticipantHost
 {
     private async Task TakeOverAsync()
     {
+        // The first write assumes that there is no record. If there is one, the refusal contains it, which saves a read.
+        RegisterReply? held = null;
         while (true)
         {
-            var held = await ReadAsync();
-            var (before, over) = held.Value is null
+            var (before, over) = held?.Value is null
                 ? (ParticipantRecord.Empty, RegisterVersion.None)
                 : (ParticipantRecordCodec.Decode(held.Value), held.Version);
             var record = before.TakeOver(_owner, before.Items.IsEmpty ? services.Floor.Known : 0);
-            var version = await TryWriteAsync(over, record);
+            (var version, held) = await TryWriteAsync(over, record);
 
             // A record without items may follow a deleted one. The floor is read after the write, so that no deletion comes between.
             var mayFollowDeleted = record.Items.IsEmpty && version is { } written && written.ChangesSince(RegisterVersion.None) != 1;
@@ -25,7 +26,7 @@ internal sealed partial class ParticipantHost
             {
                 var floor = await services.Floor.ReadAsync() ?? throw NoQuorum();
                 if (floor >= record.Stamp.Epoch)
-                    version = await TryWriteAsync(version!.Value, record = record.TakeOver(_owner, floor));
+                    (version, held) = await TryWriteAsync(version!.Value, record = record.TakeOver(_owner, floor));
             }
 
             if (version is null)
@@ -43,15 +44,17 @@ internal sealed partial class ParticipantHost
         }
     }
 
-    private async Task<RegisterVersion?> TryWriteAsync(RegisterVersion over, ParticipantRecord record)
+    /// <summary>Returns the record's version if it was written, and otherwise what the register holds.</summary>
+    private async Task<(RegisterVersion? Version, RegisterReply? Held)> TryWriteAsync(RegisterVersion over, ParticipantRecord record)
     {
         var written = await services.Store.WriteAsync(name, over, record);
         if (written.Kind == RegisterReplyKind.Done)
-            return written.Version;
+            return (written.Version, null);
 
         // The write may still have taken effect.
-        var held = await ReadAsync();
-        return held.Value is not null && ParticipantRecordCodec.DecodeStamp(held.Value) == record.Stamp ? held.Version : null;
+        var held = written.Kind == RegisterReplyKind.Mismatch ? written : await ReadAsync();
+        var isOwn = held.Value is not null && ParticipantRecordCodec.DecodeStamp(held.Value) == record.Stamp;
+        return isOwn ? (held.Version, null) : (null, held);
     }
 
     private async Task<RegisterReply> ReadAsync() =>
