@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Benchmarks.Distance;
 using Cluster.Benchmarks.Graphs;
 using Cluster.Benchmarks.Lake;
 using Cluster.Benchmarks.Learning;
@@ -43,6 +44,7 @@ var arguments = new RootCommand("Measures Cluster beside its peers, in the same 
     LearningBenchmarkCommand.Create(),
     GraphsCommand.Create(),
     ScaleCommand.Create(),
+    DistanceCommand.Create(),
     FailoverCommand.Create(),
     OverloadCommand.Create(),
     SoakCommand.Create(),

@@ -35,6 +35,28 @@ internal sealed class EtcdKeys : IDisposable
         await _keys[caller % _keys.Length].RangeAsync(
             new RangeRequest { Key = ByteString.CopyFromUtf8(name), Serializable = isSerializable });
 
+    /// <summary>Reads a counter and adds one if it has not changed. A failed attempt returns the value for the next.</summary>
+    public async Task IncrementAsync(string name)
+    {
+        const int CompareRevision = 2;
+        var read = new RangeRequest { Key = ByteString.CopyFromUtf8(name) };
+        for (var found = await _keys[0].RangeAsync(read); ;)
+        {
+            var (revision, count) = found.Kvs is [var one] ? (one.ModRevision, BitConverter.ToInt64(one.Value.Span)) : (0, 0);
+            var put = new PutRequest { Key = read.Key, Value = ByteString.CopyFrom(BitConverter.GetBytes(count + 1)) };
+            var answer = await _keys[0].TxnAsync(new TxnRequest
+            {
+                Compare = { new Compare { Target = CompareRevision, Key = read.Key, ModRevision = revision } },
+                Success = { new RequestOp { RequestPut = put } },
+                Failure = { new RequestOp { RequestRange = read } },
+            });
+            if (answer.Succeeded)
+                return;
+
+            found = answer.Responses[0].ResponseRange;
+        }
+    }
+
     public void Dispose()
     {
         foreach (var channel in _channels)

@@ -1,10 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Servers;
 
-/// <summary>Three etcd nodes on loopback, with a folder each.</summary>
-internal sealed class EtcdServers : IAsyncDisposable
+/// <summary>Three etcd nodes with a folder each, on loopback unless they have hosts.</summary>
+internal sealed class EtcdServers(IReadOnlyList<RemoteHost>? hosts = null) : IAsyncDisposable
 {
     private readonly List<ServerProcess> _servers = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
@@ -33,7 +34,19 @@ internal sealed class EtcdServers : IAsyncDisposable
     public async Task StartAllAsync(CancellationToken cancellationToken)
     {
         _servers.AddRange(Enumerable.Range(0, 3).Select(node => Start(node, "new")));
-        await Task.WhenAll(_servers.Zip(_ports, (server, port) => server.ListensAsync(port, cancellationToken)));
+        await Task.WhenAll(_servers.Select((server, node) => server.ListensAsync(_ports[node], cancellationToken, AddressOf(node))));
+    }
+
+    /// <summary>Waits for the election, and returns the leader's address.</summary>
+    public async Task<Uri> FindLeaderAsync(CancellationToken cancellationToken)
+    {
+        for (var node = 0; ; node = (node + 1) % _servers.Count)
+        {
+            var status = await PostAsync("maintenance/status", new { }, cancellationToken, node);
+            var own = status.GetProperty("header").GetProperty("member_id").GetString();
+            if (status.TryGetProperty("leader", out var leader) && leader.GetString() == own)
+                return new Uri(ClientUrl(node));
+        }
     }
 
     public async Task KillAllAsync()
@@ -72,22 +85,31 @@ internal sealed class EtcdServers : IAsyncDisposable
         _http.Dispose();
     }
 
-    private string ClientUrl(int node) => $"http://127.0.0.1:{_ports[node]}";
+    private string AddressOf(int node) => hosts?[node].Address ?? "127.0.0.1";
 
-    private string PeerUrl(int node) => $"http://127.0.0.1:{_ports[node + 3]}";
+    private string ClientUrl(int node) => $"http://{AddressOf(node)}:{_ports[node]}";
 
-    private ServerProcess Start(int node, string state) => ServerProcess.Start(ServerProcess.Find("etcd")!,
+    private string PeerUrl(int node) => $"http://{AddressOf(node)}:{_ports[node + 3]}";
+
+    private ServerProcess Start(int node, string state)
+    {
+        var command = hosts?[node].Running(CommandOf(node, state)) ?? CommandOf(node, state);
+        return ServerProcess.Start(command[0], command[1..]);
+    }
+
+    private string[] CommandOf(int node, string state) =>
     [
+        ServerProcess.Find("etcd")!,
         "--name", $"n{node}", "--data-dir", FolderOf(node), "--log-level", "error",
         "--listen-client-urls", ClientUrl(node), "--advertise-client-urls", ClientUrl(node),
         "--listen-peer-urls", PeerUrl(node), "--initial-advertise-peer-urls", PeerUrl(node),
         "--initial-cluster", string.Join(',', Enumerable.Range(0, 3).Select(peer => $"n{peer}={PeerUrl(peer)}")),
         "--initial-cluster-state", state,
-    ]);
+    ];
 
-    private async Task<JsonElement> PostAsync(string path, object request, CancellationToken cancellationToken)
+    private async Task<JsonElement> PostAsync(string path, object request, CancellationToken cancellationToken, int node = 0)
     {
-        var url = $"{ClientUrl(0)}/v3/{path}";
+        var url = $"{ClientUrl(node)}/v3/{path}";
         using var answer = await _http.PostAsJsonAsync(url, request, JsonSerializerOptions.Default, cancellationToken);
         return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellationToken);
     }

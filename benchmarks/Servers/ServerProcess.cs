@@ -49,7 +49,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the server listens on a port.</summary>
-    public async Task ListensAsync(int port, CancellationToken cancellationToken)
+    public async Task ListensAsync(int port, CancellationToken cancellationToken, string address = "127.0.0.1")
     {
         var since = Stopwatch.GetTimestamp();
         while (true)
@@ -57,7 +57,7 @@ internal sealed class ServerProcess : IAsyncDisposable
             try
             {
                 using var client = new TcpClient();
-                await client.ConnectAsync("127.0.0.1", port, cancellationToken);
+                await client.ConnectAsync(address, port, cancellationToken);
                 return;
             }
             catch (SocketException) when (!_process.HasExited && Stopwatch.GetElapsedTime(since) < StartTimeout)

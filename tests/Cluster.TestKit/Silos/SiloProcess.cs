@@ -38,18 +38,23 @@ internal sealed class SiloProcess : IDisposable
     public string Output => string.Join('\n', _output);
 
     public static SiloProcess Start(
-        string nodeAssembly, string name, IReadOnlyDictionary<string, string> environment, SiloChecks? checks = null)
+        string nodeAssembly, string name, IReadOnlyDictionary<string, string> environment, SiloChecks? checks = null,
+        RemoteHost? host = null)
     {
         var ports = FreePorts.Take(3);
-        var url = new Uri($"http://127.0.0.1:{ports[2]}");
-        var start = new ProcessStartInfo("dotnet")
+        var url = new Uri($"http://{host?.Address ?? "127.0.0.1"}:{ports[2]}");
+        string[] command = ["dotnet", "exec", nodeAssembly];
+        command = host?.Running(command) ?? command;
+        var start = new ProcessStartInfo(command[0], command[1..])
         {
-            ArgumentList = { "exec", nodeAssembly },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
         foreach (var (key, value) in environment)
             start.Environment[key] = value;
+
+        if (host is not null)
+            start.Environment["Orleans__Endpoints__AdvertisedIPAddress"] = host.Address;
 
         start.Environment["Orleans__Name"] = name;
         start.Environment["Orleans__Endpoints__SiloPort"] = ports[0].ToString();

@@ -18,6 +18,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
     private string _clusterId = NewClusterId();
     private ShippedConfiguration? _shipped;
     private SiloChecks? _checks;
+    private IReadOnlyList<RemoteHost> _hosts = [];
     private int _started;
 
     private SiloProcesses(string nodeAssembly, IReadOnlyDictionary<string, string> settings)
@@ -54,11 +55,12 @@ internal sealed class SiloProcesses : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <param name="settings">Additional environment variables for the silos.</param>
     /// <param name="fill">Populates the silos' folder before they start.</param>
+    /// <param name="hosts">Where the first silos run, if not on this machine's own network.</param>
     public static async Task<SiloProcesses> StartAsync(
         string nodeAssembly, int count, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null,
-        Action<string>? fill = null)
+        Action<string>? fill = null, IReadOnlyList<RemoteHost>? hosts = null)
     {
-        var silos = new SiloProcesses(nodeAssembly, settings ?? new Dictionary<string, string>());
+        var silos = new SiloProcesses(nodeAssembly, settings ?? new Dictionary<string, string>()) { _hosts = hosts ?? [] };
         try
         {
             fill?.Invoke(silos.Folder);
@@ -105,8 +107,10 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public async Task AddAsync(int count, CancellationToken cancellationToken)
     {
         _environment["Orleans__ClusterId"] = _clusterId;
-        var added = Enumerable.Range(0, count)
-            .Select(_ => SiloProcess.Start(_nodeAssembly, $"silo-{++_started}", _environment, _checks)).ToList();
+        var added = Enumerable.Range(_started, count)
+            .Select(index => SiloProcess.Start(_nodeAssembly, $"silo-{index + 1}", _environment, _checks, _hosts.ElementAtOrDefault(index)))
+            .ToList();
+        _started += count;
         _silos.AddRange(added);
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }
