@@ -181,6 +181,9 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
                 ["ADDRESS"] = _http.BaseAddress!.ToString(),
                 ["FILE"] = _folder.File("sales.csv"),
                 ["ASPNETCORE_ENVIRONMENT"] = "Development",
+
+                // Aspire builds the projects again, and a compiler server would outlive it.
+                ["UseSharedCompilation"] = "false",
             },
         };
         foreach (var (name, value) in FreePorts.ForAppHost())
