@@ -65,7 +65,7 @@ public sealed class SqlSourceTests(StreamSilos silos) : IAsyncDisposable
     public Task Column_WhoseNameIsMadeUp_IsNotInferred(string file, string text, string reason) =>
         Sql.RefusesAsync($"CREATE STREAM renamed AS FROM follow('{_folder.Write(file, text + "\n")}')", reason);
 
-    [LongestFact]
+    [LongFact]
     public Task EmptyValuesFoldersAndTimes_EqualTheBatchQuery()
     {
         const string Times = "{\"t\":\"2024-01-01T10:00:00\"}\n{\"t\":\"2024-01-01T12:00:00\"}\n";
@@ -73,8 +73,8 @@ public sealed class SqlSourceTests(StreamSilos silos) : IAsyncDisposable
         [
             ("empty.csv", "a,b\nx,1\n\"\",2\n,\ny,3\n", "FROM @"),
             ("single.csv", "a\n1\n\n2\n", "FROM @"),
-            ("n=5/a.csv", "b,n\n1,2\n", "FROM @"),
-            ("n=5/a.jsonl", "{\"n\":1}\n", "FROM @"),
+            ("n=5/a.csv", "b,n\n1,5\n", "FROM @"),
+            ("n=5/a.jsonl", "{\"n\":5}\n", "FROM @"),
             ("equal.jsonl", Times, "SELECT t FROM @ WHERE t = TIMESTAMP '2024-01-01 10:00:00'"),
             ("less.jsonl", Times, "SELECT t FROM @ WHERE t < TIMESTAMP '2024-01-01 11:00:00'"),
             ("join.jsonl", Times, "SELECT t FROM @ JOIN (SELECT TIMESTAMP '2024-01-01 10:00:00' AS t) USING (t)"),

@@ -75,7 +75,8 @@ internal static class CsvEvents
             {
                 return read(row) switch
                 {
-                    null or "" => null,
+                    null => null,
+                    "" when column.Kind != FieldKind.Text => null,
                     IFormattable time and (DateTime or DateOnly or TimeOnly) => time.ToString("O", CultureInfo.InvariantCulture),
                     var value => Convert.ToString(value, CultureInfo.InvariantCulture),
                 };
