@@ -2,6 +2,7 @@ using Cluster.Client;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
+using Cluster.Registers.Updating;
 using Cluster.Registers.Typing;
 using Cluster.Transactions.Registers;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,6 +42,8 @@ public sealed partial class ClusterRegisters
     }
 
     internal Serializer Serializer => _serializer.Value;
+
+    internal RegisterUpdates Updates => LazyInitializer.EnsureInitialized(ref field, () => new RegisterUpdates(this));
 
     /// <summary>Creates a queue for work that consists of register operations.</summary>
     internal Admission CreateAdmission(int firstLimit) => new(firstLimit, maxLimit: 16_384, _timeout, _time);

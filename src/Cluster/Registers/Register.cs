@@ -143,22 +143,28 @@ public sealed class Register<T>
     }
 
     /// <summary>Reads the value, computes a new one and writes it. Retries if another caller wrote in between. Always strong.</summary>
-    /// <param name="change">Computes the new value from the current one. May be called more than once.</param>
+    /// <param name="change">
+    /// Computes the new value from the current one. It may be called more than once, and at first with an outdated value. Only the result
+    /// or the exception of the last call counts.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The register's content after the update.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public async ValueTask<RegisterValue<T>> UpdateAsync(Func<RegisterValue<T>, T> change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var current = await ReadAsync(cancellationToken: cancellationToken).ConfigureAwait(true);
-        while (true)
+        T value = default!;
+        var reply = await _registers.Updates.RunAsync(Name, Durability, new(Apply, cancellationToken)).ConfigureAwait(false);
+        _seen = MayGrow ? new(reply.Version, null) : null;
+        return ClusterRegisters.Value(value, reply);
+
+        byte[] Apply(RegisterReply current)
         {
-            var result = await CompareAndSetAsync(
-                current.Exists ? current.Version : RegisterVersion.None, change(current), cancellationToken: cancellationToken)
-                    .ConfigureAwait(true);
-            if (result.Succeeded)
-                return result.Current;
-            current = result.Current;
+            var now = _registers.Value<T>(current, null);
+            if (now.Exists && MayGrow)
+                CheckUpdate(new(current.Version, current.Value));
+
+            return _registers.Bytes(value = change(now));
         }
     }
 

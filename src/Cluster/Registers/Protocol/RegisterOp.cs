@@ -78,6 +78,20 @@ internal sealed record RegisterOp
     [Id(17)]
     public RegisterDurability Durability { get; init; }
 
+    /// <summary>
+    /// With <see cref="RegisterOpKind.CompareAndSet"/>: how many earlier updates the value includes. They get the versions right after
+    /// <see cref="Expected"/>, or the operation is a mismatch.
+    /// </summary>
+    [Id(18)]
+    public ushort SkippedVersions { get; init; }
+
+    /// <summary>
+    /// With <see cref="RegisterOpKind.CompareAndSet"/>: the value that must be there too, or null. A client may remember a version from a
+    /// cluster that has since been replaced by an empty one.
+    /// </summary>
+    [Id(19)]
+    public byte[]? ExpectedValue { get; init; }
+
     /// <summary>Whether the operation runs without consensus, so that one replica may be enough.</summary>
     public bool IsWeak => Level is ConsistencyKind.Session or ConsistencyKind.Eventual or ConsistencyKind.Weak or ConsistencyKind.Replicas;
 

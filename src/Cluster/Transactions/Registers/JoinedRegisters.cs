@@ -7,12 +7,16 @@ namespace Cluster.Transactions.Registers;
 /// <summary>Runs the operations of a register's own methods in the caller's transaction, or refuses them.</summary>
 internal static class JoinedRegisters
 {
+    /// <summary>Whether the caller is in a transaction, which a write would join or be refused by.</summary>
+    public static bool MayJoin => IsInOurs || OrleansTransactions.IsActive;
+
+    private static bool IsInOurs => TransactionScope.Current is not null || Enumerations.Transaction is not null;
+
     /// <summary>Starts an operation in the caller's transaction. Returns null if the operation belongs to none.</summary>
     /// <exception cref="InvalidOperationException">The operation can neither join the transaction nor stay outside.</exception>
     public static Task<RegisterReply>? TryJoin(ClusterRegisters registers, RegisterOp op, CancellationToken cancellationToken)
     {
-        var isInOurs = TransactionScope.Current is not null || Enumerations.Transaction is not null;
-        var mayEscape = isInOurs || (!op.IsRead && OrleansTransactions.IsActive);
+        var mayEscape = op.IsRead ? IsInOurs : MayJoin;
         if (!mayEscape || ReservedNames.Has(op.Name))
             return null;
 

@@ -56,6 +56,17 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
+    public void Update_ThatSkipsVersions_LeavesThemUnused()
+    {
+        var proposer = _harness.AddProposer();
+        RegisterOperation[] batch = [proposer.Write([1]), proposer.Update(_ => new([2], SkippedVersions: 3)), proposer.Write([3])];
+
+        _harness.RunUntilDone(batch[^1]);
+
+        Assert.Equal([1, 5, 6], batch.Select(operation => operation.Result!.Version.Step));
+    }
+
+    [Fact]
     public void Read_OfAQuietRegister_TakesOneRoundTrip()
     {
         var (writer, reader) = (_harness.AddProposer(), _harness.AddProposer());

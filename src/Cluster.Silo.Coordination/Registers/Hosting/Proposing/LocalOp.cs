@@ -85,7 +85,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         {
             RegisterOpKind.Read => proposer.Read(Completed, op.MaxVersions ?? 0),
             RegisterOpKind.Write => proposer.Update(Write(), Completed),
-            RegisterOpKind.CompareAndSet => proposer.Update(CompareAndSet(), Completed),
+            RegisterOpKind.CompareAndSet => proposer.Update(CompareAndSet(proposer), Completed),
             RegisterOpKind.Promise => proposer.Update(Promise(), Completed),
             RegisterOpKind.Settle =>
                 proposer.Update(current => PromisedRegister.Standard.Settle(current, op.Promise!, op.IsCommitted), Completed),
@@ -141,10 +141,16 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         return current => PromisedRegister.Standard.Write(current, _ => stored);
     }
 
-    private Func<Versioned, RegisterChange?> CompareAndSet()
+    private Func<Versioned, RegisterChange?> CompareAndSet(RegisterProposer proposer)
     {
         var stored = Stored();
-        return current => PromisedRegister.CompareAndSet(current, IsExpected, stored);
+        return current => MaySkip(current) && PromisedRegister.CompareAndSet(current, IsExpected, stored) is { } change
+            ? change with { SkippedVersions = op.SkippedVersions }
+            : null;
+
+        // A sweep or an aborted transaction makes the next version jump.
+        bool MaySkip(Versioned current) => op.SkippedVersions == 0
+            || proposer.Successor(current.Version).ToVersion() == op.Expected with { Step = op.Expected.Step + 1 };
     }
 
     private Func<Versioned, RegisterChange?> Promise()
@@ -166,6 +172,9 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     private bool IsExpected(RegisterContent current)
     {
         var isAbsent = current.Stored is null || StoredValue.HasEnded(current.Stored, time.GetUtcNow());
+        if (op.ExpectedValue is { } value && !value.AsSpan().SequenceEqual(StoredValue.Unwrap(current.Stored, time.GetUtcNow())))
+            return false;
+
         return op.Expected == RegisterVersion.None
             ? isAbsent
             : current.Version.ToVersion() == op.Expected && (current.Stored is null || !isAbsent);

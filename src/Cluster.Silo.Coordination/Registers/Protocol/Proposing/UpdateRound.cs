@@ -185,7 +185,11 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         {
             var change = operation.Apply(value);
             if (change is not null)
+            {
+                steps += change.SkippedVersions;
                 value = new Versioned(first.Plus(steps++), author, change.Value);
+            }
+
             operation.Tentative = (value, change is not null);
         }
 
