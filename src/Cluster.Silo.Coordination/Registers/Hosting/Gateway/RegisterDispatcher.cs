@@ -22,6 +22,9 @@ internal sealed partial class RegisterDispatcher(
     /// <summary>How long a response waits for slow operations. After that, the caller must poll for their outcomes.</summary>
     private static readonly TimeSpan MaxResponseDelay = TimeSpan.FromMilliseconds(40);
 
+    /// <summary>The same for a lone operation, whose wait delays no other response. Between zones, a poll costs a round trip.</summary>
+    private static readonly TimeSpan MaxLoneResponseDelay = TimeSpan.FromMilliseconds(150);
+
     /// <summary>The polling interval for a watched register that has no replica on this silo.</summary>
     private static readonly TimeSpan WatchPollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -52,7 +55,8 @@ internal sealed partial class RegisterDispatcher(
     {
         var (homes, began) = (CurrentHomes(), Now);
         var (replies, prompt) = Begin(ops, isHome ? null : homes);
-        await prompt.WaitAsync(MaxResponseDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var delay = ops is [{ Kind: not RegisterOpKind.Watch }] ? MaxLoneResponseDelay : MaxResponseDelay;
+        await prompt.WaitAsync(delay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var elsewhere = isHome || Array.TrueForAll(ops, op => homes[op.Shard] == hosts.Local)
             ? []
             : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local)
