@@ -54,7 +54,8 @@ internal sealed class SiloUploads(
         if (Refusal is { } refusal)
             throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {assembly} is refused. {refusal}");
 
-        if (_last is { } last && last.Name == assembly)
+        // A build that was swept must fail here as it does on the other silos.
+        if (_last is { } last && last.Name == assembly && await ReadAsync(assembly, () => store.FindAsync(assembly)) is not null)
             return last.Build;
 
         _last = null;
