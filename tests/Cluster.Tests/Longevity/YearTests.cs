@@ -3,6 +3,7 @@ using Cluster.Registers.Protocol;
 using Cluster.Sagas;
 using Cluster.Silo.Stores;
 using Cluster.Tests.Backup;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Longevity;
 
@@ -36,6 +37,10 @@ public sealed class YearTests(ITestOutputHelper output)
         var curves = new List<Dictionary<string, long>>();
         for (var round = 0; round < Rounds; round++)
         {
+            // Files have the real time, so a sweep by the moved clock would also delete those in use. The test sweeps between the rounds.
+            foreach (var silo in aging.Cluster.Silos.Values)
+                await silo.Services.GetRequiredService<TemporaryFiles>().StopAsync(Token);
+
             await Task.WhenAll(UseRegistersAndLocksAsync(round), UseSagasAsync(round), UseOrdersAsync(round), UseTablesAsync(round));
             curves.Add(await MeasureAsync());
             var values = curves[^1].Select(curve => $"{curve.Key} {curve.Value}");
