@@ -232,6 +232,8 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
         await tab.Page.GetByText("Open in SQL").ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("use the name stale.top_pages");
+        await SubmitAsync(tab, "FROM stale.top_pages");
         await Expect(tab.Region("Result")).ToContainTextAsync("/shop/b");
         await tab.Page.GetByLabel("Contents of top_pages").WaitForAsync();
         await SubmitAsync(tab, "DROP STREAM top_pages");
