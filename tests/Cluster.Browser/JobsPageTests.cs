@@ -75,11 +75,8 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         File.Copy(Repository.OwnJob, assembly);
         var book = Repository.Text("austen-emma.txt");
         await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/jobs/new");
 
-        await tab.Page.GetByText("Custom mapper and reducer").ClickAsync();
-        await tab.Page.GetByLabel("Files, folders and globs").FillAsync(book);
-        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Assembly", Exact = true }).FillAsync(assembly);
+        await OpenFormAsync();
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Settings", Exact = true }).FillAsync("no value");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
         await Expect(tab.Page.GetByText("derives from Cluster.Data.Mapper")).ToBeVisibleAsync();
@@ -90,8 +87,10 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Mapper", Exact = true }).FillAsync("My.NoSuchMapper");
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Reducer", Exact = true }).FillAsync("My.NoSuchReducer");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-        await Expect(tab.Page.GetByText("My.NoSuchMapper")).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByText("My.NoSuchMapper").First).ToBeVisibleAsync();
 
+        // If the worker is slow to start, the check gives up, and the job's own page has the error.
+        await OpenFormAsync();
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Mapper", Exact = true }).FillAsync("OwnJob.LongestLineMapper");
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Reducer", Exact = true }).FillAsync("OwnJob.GreatestReducer");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
@@ -99,6 +98,14 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
         await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Polling.Milliseconds });
         Assert.True(await tab.Page.Locator(".bars li").CountAsync() > 0);
+
+        async Task OpenFormAsync()
+        {
+            await tab.GoAsync("/jobs/new");
+            await tab.Page.GetByText("Custom mapper and reducer").ClickAsync();
+            await tab.Page.GetByLabel("Files, folders and globs").FillAsync(book);
+            await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Assembly", Exact = true }).FillAsync(assembly);
+        }
     }
 
     [LongFact]

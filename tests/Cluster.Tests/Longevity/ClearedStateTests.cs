@@ -108,8 +108,16 @@ public sealed class ClearedStateTests
     private static Task<string[]> UntilOnlyTheFloorIsLeftAsync(AgingCluster aging) => Eventually.GivesAsync(
         async () =>
         {
-            await aging.DeactivateGrainsAsync();
-            return await aging.ListReservedAsync(ParticipantStore.Prefix);
+            try
+            {
+                await aging.DeactivateGrainsAsync();
+                return await aging.ListReservedAsync(ParticipantStore.Prefix);
+            }
+            catch (OutcomeUnknownException late)
+            {
+                // A listing of all shards can miss its deadline on a busy machine. If it never succeeds, the failure shows this text.
+                return [late.Message];
+            }
         },
         names => names is [ParticipantStore.Prefix + EpochFloor.Name]);
 }
