@@ -31,11 +31,13 @@ internal sealed class CopiedColumns(DuckDBConnection database, CheckedQuery quer
             return text;
 
         var types = new TargetTypes(database, tables, text, parameters);
-        var check = new SourceTypeCheck(node =>
-        {
-            var name = Text(node, "table_name") ?? "";
-            return ColumnsOf(name) ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, name) : null);
-        });
+        var check = new SourceTypeCheck(
+            node =>
+            {
+                var name = Text(node, "table_name") ?? "";
+                return ColumnsOf(name) ?? (types.Describe(node) is { } found ? ViewTables.WithTypes(found, request.Views, name) : null);
+            },
+            name => parameters.Exists(given => SqlText.IsSameName(given.ParameterName, name) && given.Value is string and [.., ' ']));
         var refusal = QueryTree.IsAnalysable(query.Tree!) ? check.Follow(described ?? root) : null;
         if (isRequest)
             return WithSourceTypes(text, check);

@@ -201,7 +201,9 @@ internal sealed partial class ColumnFlow
                 var type = Text(node["value"]!["type"], "id");
                 return new Value(type, []) { Literal = type == FileColumn.Text ? Text(node["value"], "value") : null };
             case "PARAMETER":
-                return isTextParameter(Text(node, "identifier")) ? new Value(FileColumn.Text, []) { Literal = "" } : Other;
+                return isTextParameter(Text(node, "identifier"))
+                    ? new Value(FileColumn.Text, []) { Literal = EndsInSpace?.Invoke(Text(node, "identifier")) == true ? " " : "" }
+                    : Other;
             case "COLUMN_REF":
                 return Column(node, scope);
             case "CAST":

@@ -34,6 +34,9 @@ internal sealed partial class ColumnFlow
     /// <summary>Whether to follow the constructs through which no column of a file could be given another type.</summary>
     public bool ChecksSourceTypes { get; init; }
 
+    /// <summary>Whether a parameter's value is a string that ends in a space.</summary>
+    public Func<string, bool>? EndsInSpace { get; init; }
+
     /// <summary>The result's columns, each with its source's type if it shows values of only one.</summary>
     public IReadOnlyList<(string Name, SourceType? Type)> ShownTypes { get; private set; } = [];
 
@@ -70,7 +73,7 @@ internal sealed partial class ColumnFlow
     {
         Use(value, "compare it", type => !isOrder && (type.IsEnum || (type.HasOneSpelling && type == SourceTypeOf(other))));
         if (other.Literal is [.., ' '])
-            UsePadding(value, "compare it with a literal that ends in a space");
+            UsePadding(value, "compare it with a value that ends in a space");
     }
 
     private static void UseInCast(Value value, string target) => Use(value, "cast it", type => type.CanBeCastTo(target));

@@ -334,7 +334,7 @@ internal sealed partial class ColumnFlow(
         /// <summary>Whether an aggregate has picked it from its group, so that it is no key.</summary>
         public bool IsPicked { get; init; }
 
-        /// <summary>The text of a string literal, or an empty one for a string parameter.</summary>
+        /// <summary>The text of a string literal, or just the trailing space of a string parameter.</summary>
         public string? Literal { get; init; }
 
         /// <summary>Whether its type comes from a table's column, and was not inferred from text.</summary>

@@ -4,7 +4,8 @@ namespace Cluster.Sql.Protocol;
 
 /// <summary>Finds the columns with a <see cref="SourceType"/> that a query would treat as their text.</summary>
 /// <param name="columnsOf">The columns of a table in FROM; null if they are unknown.</param>
-internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>?> columnsOf)
+/// <param name="endsInSpace">See <see cref="ColumnFlow.EndsInSpace"/>.</param>
+internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>?> columnsOf, Func<string, bool>? endsInSpace = null)
 {
     private readonly List<FileColumn> _columns = [];
 
@@ -23,7 +24,7 @@ internal sealed class SourceTypeCheck(Func<JsonObject, IEnumerable<ResultColumn>
     /// <summary>Returns why the query must not run, or null.</summary>
     public string? Follow(JsonObject query)
     {
-        var flow = new ColumnFlow(ColumnsOf, _ => true, null) { ChecksSourceTypes = true };
+        var flow = new ColumnFlow(ColumnsOf, _ => true, null) { ChecksSourceTypes = true, EndsInSpace = endsInSpace };
         IsComplete = flow.Follow(query);
         Shown = flow.ShownTypes;
         var used = _columns.Concat(flow.Marked).FirstOrDefault(column => column.WrongUse is not null);

@@ -165,6 +165,12 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
                 var isRefused = refused.Contains(condition) && NamesType(error ?? "", "character");
                 Assert.True(rows == expected || isRefused, $"{database}: {query} gives {rows ?? error}, not {expected}");
             }
+
+            var byParameter = "SELECT id FROM pads WHERE code = $1";
+            Assert.Equal("1", await ClusterEndpoint.ReadAsync(copy, byParameter, new NpgsqlParameter { Value = "ab" }));
+            var padded = new NpgsqlParameter { Value = "ab ", DataTypeName = "character varying" };
+            var refusal = await Assert.ThrowsAsync<PostgresException>(() => ClusterEndpoint.ReadAsync(copy, byParameter, padded));
+            Assert.Contains("ends in a space", refusal.MessageText);
         }
 
         await Sql.RefusesAsync(
