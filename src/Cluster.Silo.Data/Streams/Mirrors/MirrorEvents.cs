@@ -16,7 +16,7 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
 
     private readonly List<MirroredTable> _tables = [.. start.Mirror?.Tables ?? []];
     private List<RowChange<DatabaseRow>> _events = [];
-    private bool _isWithin = start.Steps > 0;
+    private bool _isWithin = start.IsPartial;
 
     public MirrorPlan Plan => plan;
 
@@ -80,14 +80,14 @@ internal sealed class MirrorEvents(MirrorPlan plan, LogPosition start)
     /// <summary>A batch is never cut. The numbers of the copies may change after it.</summary>
     public ChangeBatch<DatabaseRow> TakeBatch(string? waiting)
     {
-        var isMarked = At.Steps > 0 ? _events.Count > 0 : _isWithin;
+        var isMarked = At.IsPartial ? _events.Count > 0 : _isWithin;
         if (isMarked)
-            _events.Add(new(ChangeKind.Insert, null, new(At.Steps > 0 ? Continues : Ends, [])));
+            _events.Add(new(ChangeKind.Insert, null, new(At.IsPartial ? Continues : Ends, [])));
 
         if (_events.Count > 0)
             _events.Insert(0, new(ChangeKind.Insert, null, new(Names, [], JsonSerializer.Serialize(_tables.Select(copy => copy.Name)))));
 
-        _isWithin = At.Steps > 0;
+        _isWithin = At.IsPartial;
         var batch = new ChangeBatch<DatabaseRow>(_events, WritePosition(), waiting);
         _events = [];
         return batch;

@@ -148,11 +148,13 @@ internal sealed class MirrorFeed : IChangeFeed<DatabaseRow>
             var until = await FindPointAsync() ?? ulong.MaxValue;
             var changes = unread.FindAll(change => change.Lsn < until);
             unread.RemoveRange(0, changes.Count);
-            foreach (var batch in await new MirrorRows(_events, Behind).FollowAsync(connection, _catalog, changes, cancellationToken))
+            var rows = new MirrorRows(_events, Behind);
+            foreach (var batch in await rows.FollowAsync(connection, _catalog, changes, cancellationToken))
                 yield return batch;
 
             var reached = Math.Min(log.Reached, until);
             At = reached > At.Lsn ? At with { Lsn = reached, Steps = 0 } : At;
+            At = await rows.Borrowed.HoldAsync(At, unread, log, _slot, connection, cancellationToken);
             if (At.Lsn >= until)
                 NoteCaughtUp(_snapshot!.AskedAt);
 

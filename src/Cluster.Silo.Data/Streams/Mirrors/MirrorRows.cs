@@ -17,6 +17,8 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
     /// <summary>The keys in this batch that the incomplete snapshots have reached.</summary>
     private readonly HashSet<(int Copy, string Key)> _reached = [];
 
+    public BorrowedInputs Borrowed { get; } = new();
+
     /// <summary>Moves the position past some changes. Returns the batches up to the last dead letter, if there is one.</summary>
     public async Task<List<ChangeBatch<DatabaseRow>>> FollowAsync(
         NpgsqlConnection connection, MirrorCatalog catalog, List<LoggedChange> changes, CancellationToken cancellationToken)
@@ -104,7 +106,8 @@ internal sealed class MirrorRows(MirrorEvents events, string waiting)
         try
         {
             _completed[number] = await GeneratedValues.CompleteAsync(
-                connection, table, changes, (change, row) => ColumnsOf(number, change)?.Arrange(row, table.Columns.Length), stop);
+                connection, table, changes, (change, row) => ColumnsOf(number, change)?.Arrange(row, table.Columns.Length), Borrowed,
+                stop);
         }
         catch (GenerationException e)
         {

@@ -82,6 +82,40 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         }
     }
 
+    [LongTheory]
+    [InlineData("MIRROR follow_postgres('shop', '#')")]
+    [InlineData("INTO TABLE # KEY (id) AS SELECT id, title || '' AS title, body, digest FROM follow_postgres('shop', '#')")]
+    public async Task Value_WhoseLargeInputHasChangedSince_IsNotShown(string stream)
+    {
+        var isLogged = await QueryAsync("SELECT (current_setting('server_version_num')::int >= 180000)::text") is ["true"];
+        Assert.SkipWhen(isLogged, "PostgreSQL 18 logs stored generated columns.");
+        await RunAsync("""
+            CREATE FUNCTION #_md5(title text, body text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS
+              $$ BEGIN IF title = 'wait' THEN PERFORM pg_advisory_xact_lock_shared(7); END IF; RETURN md5(title || body); END $$;
+            CREATE TABLE # (id int PRIMARY KEY, title text, body text, digest text GENERATED ALWAYS AS (#_md5(title, body)) STORED);
+            ALTER TABLE # ALTER body SET STORAGE EXTERNAL; INSERT INTO # VALUES (0, 'old', repeat('x', 9000))
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} {stream.Replace("#", Table, StringComparison.Ordinal)}");
+        var query = $"SELECT title || ' ' || (digest = md5(title || body)) FROM {Table} WHERE id = 0";
+        await Sql.BecomesAsync(query, "old true");
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+
+        // The first batch ends before the last transaction, at which the stream then waits.
+        await RunAsync("UPDATE # SET title = 'new'; INSERT INTO # SELECT i, '', '' FROM generate_series(1, 8000) i");
+        await RunAsync("INSERT INTO # VALUES (-1, 'wait', ''); UPDATE # SET body = repeat('y', 9000) WHERE id = 0");
+        await using var gate = await OpenAsync();
+        await ExecuteAsync(gate, "SELECT pg_advisory_lock(7)");
+        await Sql.RunAsync($"ALTER STREAM {Name} START");
+        var read = await StatusAsync(status => status.Events > 8000);
+        await StatusAsync(status => status.Epoch > read.Epoch + 1);
+        Assert.Equal("old true", await Sql.TextAsync(query));
+
+        await ExecuteAsync(gate, "SELECT pg_advisory_unlock(7)");
+        await Sql.BecomesAsync(query, "new true");
+        await RunAsync("UPDATE # SET title = 'last' WHERE id = 0");
+        await Sql.BecomesAsync(query, "last true");
+    }
+
     [LongestFact]
     public async Task Copy_FollowsMigrationsOfGeneratedColumns()
     {

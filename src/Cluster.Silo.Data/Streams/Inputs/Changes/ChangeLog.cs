@@ -21,6 +21,9 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     /// <summary>Stands for a large value that an update did not repeat. No text of PostgreSQL has a NUL.</summary>
     public const string Unchanged = "\0";
 
+    /// <summary>A look ahead gives up after this many batches, which is a second if they are small.</summary>
+    private const int MaxPeeked = 20;
+
     /// <summary>The limits of an atomic batch between transactions and within one. The differences are what is never split.</summary>
     private static readonly (int Rows, long Text)[] AtomicLimits = [(8000, MaxText), (258_000, MaxText + 32_000_000)];
 
@@ -33,10 +36,14 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     private readonly LogicalReplicationConnection _connection = slot.NewReplication();
     private readonly CancellationTokenSource _closed = new();
     private readonly Dictionary<uint, (uint[] Id, LoggedRelation Shape, bool[] Wanted)> _relations = [];
+    private readonly Queue<(List<LoggedChange> Changes, ulong Reached)> _peeked = [];
     private IAsyncEnumerator<PgOutputReplicationMessage>? _messages;
     private Task<bool>? _next;
     private (ulong Lsn, DateTime Time)? _transaction;
     private uint _transactionId;
+
+    /// <summary><see cref="Reached"/>, with the batches of a look ahead.</summary>
+    private ulong _received;
     private long _steps;
     private LoggedCommit? _replayed;
     private Task _watching = Task.CompletedTask;
@@ -69,18 +76,19 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     /// <summary>Returns the changes that have arrived, after a short wait if there are none.</summary>
     public async Task<List<LoggedChange>> ReadAsync(CancellationToken cancellationToken)
     {
-        await _reading.WaitAsync(cancellationToken);
-        try
-        {
-            var changes = _closed.IsCancellationRequested ? throw Ended() : await ReceiveAsync(cancellationToken);
-            HasReplayed |= changes.Count > 0 || (Reached, 0L).CompareTo((start.Lsn, start.Steps)) >= 0;
-            return changes;
-        }
-        finally
-        {
-            _lastRead = time.GetTimestamp();
-            _reading.Release();
-        }
+        (var changes, Reached) = _peeked.Count > 0 ? _peeked.Dequeue() : await NextAsync(cancellationToken);
+        HasReplayed |= changes.Count > 0 || (Reached, 0L).CompareTo((start.Lsn, start.Steps)) >= 0;
+        return changes;
+    }
+
+    /// <summary>Returns the next changes, at least up to an address, and keeps them for later reads. Null if it is too far.</summary>
+    public async Task<IEnumerable<LoggedChange>?> PeekAsync(ulong until, CancellationToken cancellationToken)
+    {
+        var changes = _peeked.SelectMany(batch => batch.Changes);
+        while (_received < until && _peeked.Count < MaxPeeked && changes.Count() < MaxRows && changes.Sum(one => one.Size) < MaxText)
+            _peeked.Enqueue(await NextAsync(cancellationToken));
+
+        return _received < until ? null : changes;
     }
 
     public async ValueTask DisposeAsync()
@@ -110,6 +118,20 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
         _reading.Release();
     }
 
+    private async Task<(List<LoggedChange>, ulong)> NextAsync(CancellationToken cancellationToken)
+    {
+        await _reading.WaitAsync(cancellationToken);
+        try
+        {
+            return (_closed.IsCancellationRequested ? throw Ended() : await ReceiveAsync(cancellationToken), _received);
+        }
+        finally
+        {
+            _lastRead = time.GetTimestamp();
+            _reading.Release();
+        }
+    }
+
     private async Task<List<LoggedChange>> ReceiveAsync(CancellationToken cancellationToken)
     {
         await using var cancelling = cancellationToken.Register(_closed.Cancel);
@@ -126,7 +148,7 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
         while (Limit is var (maxRows, maxText) && changes.Count < maxRows && size < maxText)
         {
             // Keepalive messages move this address past other tables' changes. The next transaction cannot commit before it.
-            Reached = _transaction?.Lsn ?? (ulong)_connection.LastReceivedLsn;
+            _received = _transaction?.Lsn ?? (ulong)_connection.LastReceivedLsn;
             _next ??= _messages.MoveNextAsync().AsTask();
             if (_transaction is null && !_next.IsCompleted)
             {
@@ -174,7 +196,7 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
                 _transactionId = begin.TransactionXid;
                 return null;
             case CommitMessage commit:
-                (_transaction, Reached) = (null, (ulong)commit.TransactionEndLsn);
+                (_transaction, _received) = (null, (ulong)commit.TransactionEndLsn);
                 return null;
             case RelationMessage relation:
                 var shape = new LoggedRelation(

@@ -32,6 +32,9 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
     /// <summary>The reason why the log cannot continue from the emitted rows, or null.</summary>
     public string? Gap { get; set; }
 
+    /// <summary>What the last call of <see cref="ApplyAsync"/> took from the tables.</summary>
+    public BorrowedInputs Borrowed { get; private set; } = new();
+
     public string Behind => At.IsCopied ? $"PostgreSQL is decoding its log for {Names}." : $"Reading the snapshot of {Names}.";
 
     /// <summary>Commit times are not quite in commit order, and clocks can be set back.</summary>
@@ -63,7 +66,7 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
     public async Task<List<ChangeBatch<T>>> ApplyAsync(
         NpgsqlConnection connection, IEnumerable<LoggedChange> read, CancellationToken cancellationToken)
     {
-        var batches = new List<ChangeBatch<T>>();
+        (var batches, Borrowed) = (new List<ChangeBatch<T>>(), new());
         foreach (var some in read.Chunk(ChangesPerStep).TakeWhile(_ => Gap is null))
         {
             if (!await TryCompleteAsync(connection, some, cancellationToken))
@@ -82,7 +85,7 @@ internal sealed class FeedEvents<T>(FollowedTable<T>[] tables, LogPosition start
         try
         {
             foreach (var table in tables.Where(table => table.Catalog.ReadsGenerated))
-                await table.CompleteAsync(connection, changes, cancellationToken);
+                await table.CompleteAsync(connection, changes, Borrowed, cancellationToken);
         }
         catch (GenerationException e)
         {

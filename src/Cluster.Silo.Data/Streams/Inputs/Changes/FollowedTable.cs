@@ -47,10 +47,11 @@ internal abstract class FollowedTable<T>(string name, IReadOnlyList<BoundMember>
 
     /// <summary>Computes the generated columns of the table's changes, for the next calls of <see cref="Arrange"/>.</summary>
     /// <exception cref="GenerationException">That has failed.</exception>
-    public async Task CompleteAsync(NpgsqlConnection connection, IEnumerable<LoggedChange> changes, CancellationToken cancellationToken)
+    public async Task CompleteAsync(
+        NpgsqlConnection connection, IEnumerable<LoggedChange> changes, BorrowedInputs borrowed, CancellationToken cancellationToken)
     {
         var own = changes.Where(change => change.Relations is [var relation] && Catalog.Leaves.Contains(relation));
-        _completed = await GeneratedValues.CompleteAsync(connection, Catalog, own, WithInputs, cancellationToken);
+        _completed = await GeneratedValues.CompleteAsync(connection, Catalog, own, WithInputs, borrowed, cancellationToken);
 
         string?[]? WithInputs(LoggedChange change, string?[] values) =>
             PlacesOf(change) is { } places ? Array.ConvertAll(places, place => place < 0 ? GeneratedValues.Missing : values[place]) : null;

@@ -46,11 +46,12 @@ internal static class GeneratedValues
     /// <param name="table">The table.</param>
     /// <param name="changes">Its changes.</param>
     /// <param name="arrange">Puts a logged row in the order of <see cref="ReplicatedTable.WithInputs"/>, or returns null.</param>
+    /// <param name="borrowed">Gets the rows whose inputs come from the table.</param>
     /// <param name="cancellationToken">Cancels the queries.</param>
     /// <exception cref="GenerationException">An expression fails for a row, or the table has changed since it was read.</exception>
     public static async Task<Dictionary<string?[], string?[]>> CompleteAsync(
         NpgsqlConnection connection, ReplicatedTable table, IEnumerable<LoggedChange> changes,
-        Func<LoggedChange, string?[], string?[]?> arrange, CancellationToken cancellationToken)
+        Func<LoggedChange, string?[], string?[]?> arrange, BorrowedInputs borrowed, CancellationToken cancellationToken)
     {
         var rows = (
             from change in changes
@@ -66,7 +67,7 @@ internal static class GeneratedValues
                 row => (row.Relation, Unchanged: string.Concat(inputs.Select(i => row.Values[i] == ChangeLog.Unchanged ? '1' : '0'))),
                 row => row.Values);
             foreach (var same in groups.ToList())
-                await ComputeAsync(connection, table, same.Key.Relation, place, inputs, [.. same], cancellationToken);
+                await ComputeAsync(connection, table, same.Key.Relation, place, inputs, [.. same], borrowed, cancellationToken);
         }
 
         return rows.ToDictionary(row => row.Logged, row => row.Values);
@@ -78,12 +79,15 @@ internal static class GeneratedValues
     /// </summary>
     private static async Task ComputeAsync(
         NpgsqlConnection connection, ReplicatedTable table, uint relation, int place, int[] inputs, List<string?[]> rows,
-        CancellationToken cancellationToken)
+        BorrowedInputs borrowed, CancellationToken cancellationToken)
     {
         var (columns, unchanged) = (table.WithInputs, Array.FindAll(inputs, i => rows[0][i] == ChangeLog.Unchanged));
         rows.ForEach(row => row[place] = ChangeLog.Unchanged);
         if (inputs.Length == 1 && unchanged.Length == 1)
             return;
+
+        if (unchanged is not [])
+            borrowed.Add(relation, [.. table.Keys.Select((_, i) => NameOf(i))], unchanged.Select(NameOf), rows);
 
         // The place of the column itself gives the rows a parameter even if the expression has no input.
         int[] keys = unchanged is [] ? [] : [.. Enumerable.Range(0, table.Keys.Length)];
@@ -108,6 +112,8 @@ internal static class GeneratedValues
             throw new GenerationException(
                 $"The generated column {columns[place].Column.Name} of {table.Table.Quoted} cannot be computed: {e.MessageText}.", e);
         }
+
+        string NameOf(int i) => columns[i].Column.Name;
 
         string Stored(int i) => $"t.{columns[i].Column.Quoted}";
 

@@ -18,6 +18,10 @@ internal sealed record LogPosition
     /// </summary>
     public long Steps { get; init; }
 
+    /// <summary>Results wait until this address is reached. See <see cref="BorrowedInputs"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong HeldUntil { get; init; }
+
     /// <summary>Whether the snapshot is complete.</summary>
     public bool IsCopied { get; init; }
 
@@ -58,8 +62,13 @@ internal sealed record LogPosition
     public MirrorState? Mirror { get; init; }
 
     [JsonIgnore]
-    public string? TransactionProgress =>
-        Steps == 0 ? null : FormattableString.Invariant($"Within a transaction, after {Steps / 2:N0} changes.");
+    public string? TransactionProgress => Steps > 0 ? FormattableString.Invariant($"Within a transaction, after {Steps / 2:N0} changes.")
+        : IsPartial ? "Reading on, because a generated column needs a later change."
+        : null;
+
+    /// <summary>Whether the changes up to here may give rows that the source never had together.</summary>
+    [JsonIgnore]
+    public bool IsPartial => Steps > 0 || Lsn < HeldUntil;
 
     public static LogPosition Parse(string? text) => string.IsNullOrEmpty(text) ? new() : JsonSerializer.Deserialize<LogPosition>(text)!;
 

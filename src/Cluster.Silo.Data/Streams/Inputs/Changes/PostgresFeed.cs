@@ -160,6 +160,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, FeedEvents<T> events, Tim
             var batches = await events.ApplyAsync(connection, changes, cancellationToken);
             var reached = Math.Min(log.Reached, until);
             At = Gap is null && reached > At.Lsn ? At with { Lsn = reached, Steps = 0 } : At;
+            At = events.IsAtomic ? await events.Borrowed.HoldAsync(At, [], log, slot, connection, cancellationToken) : At;
             var isStarting = !At.IsCopied || !log.HasReplayed;
             isBehind = isStarting || At.Lsn < goal.End || Gap is not null;
             confirmedAt = Math.Max(confirmedAt, Array.Find([_slot, nextGoal, goal], seen => seen.End <= At.Lsn)?.AskedAt ?? 0);
