@@ -78,7 +78,12 @@ internal sealed record ContinuousPlan
 /// <param name="Time">An expression over the source's columns: the event time in Unix microseconds, or NULL.</param>
 /// <param name="Lateness">How far an input's watermark lags its highest event time.</param>
 /// <param name="Idle">After how long a silent input stops holding back the watermark; null for never.</param>
-internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle);
+internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle)
+{
+    /// <summary>The length of a window. Null for a watermark without windows, and in the plans that 0.5.0 stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? Size { get; init; }
+}
 
 /// <summary>A copy of a table that a stream joins.</summary>
 /// <param name="Name">Its name in the steps.</param>

@@ -42,6 +42,20 @@ internal sealed class CurrentTables(IReadOnlyList<JoinedTable> stored, string fo
             return (_next ??= Task.Run(RunNextAsync, CancellationToken.None)).WaitAsync(cancellationToken);
     }
 
+    /// <summary>Returns the stamp of the current tables, or null while they cannot be read.</summary>
+    public async Task<long?> TryUpdateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await UpdateAsync(cancellationToken).ConfigureAwait(false)).Stamp;
+        }
+        catch (ClusterException)
+        {
+            // Failed epochs would end the stream. The next event that is read reports the error.
+            return null;
+        }
+    }
+
     private async Task<TableCopies> RunNextAsync()
     {
         await ((Task)_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

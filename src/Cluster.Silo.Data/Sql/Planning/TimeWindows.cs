@@ -41,7 +41,7 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
             .ConfigureAwait(false);
         rows.Nodes().Single(node => node.Type() == "BASE_TABLE").ReplaceWith(source.DeepClone());
         return new TimeWindows(rows, size, await OptionAsync("lateness").ConfigureAwait(false) is { } lateness
-            ? new ClosingWindows(time, lateness, await OptionAsync("idle").ConfigureAwait(false))
+            ? new ClosingWindows(time, lateness, await OptionAsync("idle").ConfigureAwait(false)) { Size = TimeSpan.FromMicroseconds(size) }
             : null);
 
         async Task<TimeSpan?> OptionAsync(string name) => arguments[name].FirstOrDefault() is { } value

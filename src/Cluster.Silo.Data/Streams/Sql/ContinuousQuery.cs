@@ -1,5 +1,6 @@
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
@@ -27,6 +28,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
 
     private static readonly long MaxStateBytes = Math.Min(128 << 20, MemoryShares.Current.StreamState);
+    private static readonly long MaxWaitingBytes = MaxStateBytes / 2;
     private readonly KeptRows _kept = new(settings, hasSink);
     private readonly WaitingEvents _waiting = new();
     private readonly KeyShuffle _shuffle = new(plan, workers);
@@ -90,19 +92,30 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         var state = epoch.State.ToLookup(segment => segment.Kind == SegmentKind.Waiting);
         var blocks = epoch.Blocks.ToLookup(WaitingEvents.IsBlock);
-        List<SqlSegment> waiting = [.. state[true], .. blocks[true].Select(WaitingEvents.SegmentOf)];
-        List<byte[]> matched = [];
+        List<SqlSegment> waiting = [.. state[true], .. blocks[true].Select(_waiting.SegmentOf)];
+        var (matched, late) = (new List<byte[]>(), 0L);
         var maySend = epoch.Shuffle is not { } shuffle || shuffle.Senders.Contains(shuffle.Exchange.Index);
-        if (waiting.Count > 0 && maySend && await TryUpdateAsync(cancellationToken) is { } stamp)
+        if (waiting.Count > 0 && maySend && await Joined!.TryUpdateAsync(cancellationToken) is { } stamp)
         {
             (waiting, matched) = await _waiting.RetryAsync(
                 waiting, stamp, events => StepAsync(events.Bytes, (int)events.Rows, epoch.Now, MaxMergedBytes, cancellationToken));
+            late = waiting.Where(HasMissedItsWindows).Sum(events => events.Rows);
+            waiting.RemoveAll(HasMissedItsWindows);
+        }
+
+        if (waiting.Sum(events => (long)events.Bytes.Length) > MaxWaitingBytes)
+        {
+            throw new MemoryExceededException(
+                $"More than {MaxWaitingBytes >> 20} MiB of its events have no match in {KeyedCopies.NamesOf(plan.Tables)}. "
+                + $"Add their rows, and run ALTER STREAM {settings.Stream} START. "
+                + "If the join is meant to drop them, create the stream again with WHERE key IN (SELECT ...) before the join.");
         }
 
         var merged = await MergeRowsAsync(
             epoch with { State = [.. state[false]], Blocks = [.. matched, .. blocks[false]] }, cancellationToken);
-        var (kept, late) = _waiting.Limit(waiting);
-        return merged with { State = [.. merged.State, .. kept], Late = merged.Late + late };
+        return merged with { State = [.. merged.State, .. _waiting.Compact(waiting)], Late = merged.Late + late };
+
+        bool HasMissedItsWindows(SqlSegment events) => plan.Windows?.Size is { } size && events.Time + size.Ticks <= epoch.Closed;
     }
 
     /// <summary>A silo's rows of the view. If they have no columns, they are a share for <see cref="FinishViewAsync"/>.</summary>
@@ -170,20 +183,6 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             added += state[--count].Bytes.Length;
 
         return count;
-    }
-
-    /// <summary>Returns the stamp of the current tables, or null while they cannot be read.</summary>
-    private async Task<long?> TryUpdateAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await Joined!.UpdateAsync(cancellationToken)).Stamp;
-        }
-        catch (ClusterException)
-        {
-            // Failed epochs would end the stream. The next event that is read reports the error.
-            return null;
-        }
     }
 
     private async Task<PartialBlock> StepAsync(
@@ -268,8 +267,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         var rows = plan.Final is null ? script.Lines(_result) : script.Rows(plan.Partial);
         var unmatched = Unmatched is null ? null : script.Lines(Unmatched);
         await workers.RunAsync(script, cancellationToken);
-        var waiting = unmatched is null ? null : WaitingEvents.BlockOf(lines.Span, unmatched.Bytes, stamp);
-        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null, waiting);
+        long? latest = time?.Number is { } micros ? TicksOf(micros) : null;
+        var waiting = unmatched is null ? null : WaitingEvents.BlockOf(lines.Span, unmatched.Bytes, stamp, latest ?? 0);
+        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, latest, waiting);
     }
 
     /// <summary>Merges the blocks of the silo's own keys.</summary>

@@ -5,8 +5,7 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Silo.Streams.Sql;
 
 /// <summary>Keeps the events that a join with a table has dropped, and joins them again when the table has changed.</summary>
-/// <param name="maxBytes">How many a silo keeps. Older ones become late.</param>
-internal sealed class WaitingEvents(int maxBytes = 16 << 20)
+internal sealed class WaitingEvents
 {
     /// <summary>A larger segment is not joined with the next one, which would store it again.</summary>
     private const int SmallBytes = 256 << 10;
@@ -23,7 +22,8 @@ internal sealed class WaitingEvents(int maxBytes = 16 << 20)
     /// <param name="lines">A batch of events.</param>
     /// <param name="unmatched">The result of <see cref="Silo.Sql.Planning.UnmatchedEvents"/> for them.</param>
     /// <param name="stamp">Identifies the tables that they were joined with.</param>
-    public static byte[]? BlockOf(ReadOnlySpan<byte> lines, byte[] unmatched, long stamp)
+    /// <param name="time">The highest event time of the batch, in ticks.</param>
+    public static byte[]? BlockOf(ReadOnlySpan<byte> lines, byte[] unmatched, long stamp, long time)
     {
         if (JsonSerializer.Deserialize<Dictionary<string, int[]?>>(unmatched)!.Values.Single() is not { } indexes)
             return null;
@@ -31,6 +31,7 @@ internal sealed class WaitingEvents(int maxBytes = 16 << 20)
         using var block = new MemoryStream();
         block.Write(Mark);
         block.Write(BitConverter.GetBytes(stamp));
+        block.Write(BitConverter.GetBytes(time));
         for (var (index, next) = (0, 0); next < indexes.Length; index++)
         {
             var length = lines.IndexOf((byte)'\n') + 1;
@@ -46,8 +47,9 @@ internal sealed class WaitingEvents(int maxBytes = 16 << 20)
         return block.ToArray();
     }
 
-    public static SqlSegment SegmentOf(byte[] block) =>
-        SegmentOf(block[(Mark.Length + sizeof(long))..], BitConverter.ToInt64(block, Mark.Length));
+    public SqlSegment SegmentOf(byte[] block) => SegmentOf(
+        block[(Mark.Length + (2 * sizeof(long)))..], stamp: BitConverter.ToInt64(block, Mark.Length),
+        time: BitConverter.ToInt64(block, Mark.Length + sizeof(long)));
 
     public bool IsDue(SqlSegment segment, long stamp) => segment.Kind == SegmentKind.Waiting && TriedWith(segment) != stamp;
 
@@ -75,8 +77,8 @@ internal sealed class WaitingEvents(int maxBytes = 16 << 20)
         return (waiting, blocks);
     }
 
-    /// <summary>Returns the newest events that fit, in few segments, and the number of the others.</summary>
-    public (List<SqlSegment> Kept, long Late) Limit(IEnumerable<SqlSegment> segments)
+    /// <summary>Returns the same events in few segments.</summary>
+    public List<SqlSegment> Compact(IEnumerable<SqlSegment> segments)
     {
         var kept = new List<SqlSegment>();
         foreach (var segment in segments)
@@ -85,23 +87,23 @@ internal sealed class WaitingEvents(int maxBytes = 16 << 20)
             while (kept is [.., var older, var newer] && MayJoin(older, newer))
             {
                 kept.RemoveAt(kept.Count - 1);
-                kept[^1] = SegmentOf([.. older.Bytes, .. newer.Bytes], TriedWith(newer));
+                kept[^1] = SegmentOf([.. older.Bytes, .. newer.Bytes], TriedWith(newer), Math.Max(older.Time, newer.Time));
             }
         }
 
-        var (excess, count) = (kept.Sum(segment => (long)segment.Bytes.Length) - maxBytes, 0);
-        while (excess > 0)
-            excess -= kept[count++].Bytes.Length;
-
-        return (kept[count..], kept.Take(count).Sum(segment => segment.Rows));
+        return kept;
     }
 
-    private static SqlSegment SegmentOf(byte[] lines, long stamp) =>
-        new(SegmentKind.Waiting, lines, lines.AsSpan().Count((byte)'\n'), stamp);
+    private SqlSegment SegmentOf(byte[] lines, long stamp, long time)
+    {
+        var segment = new SqlSegment(SegmentKind.Waiting, lines, lines.AsSpan().Count((byte)'\n'), time);
+        _tried.Add(segment, new(stamp));
+        return segment;
+    }
 
     private bool MayJoin(SqlSegment older, SqlSegment newer) =>
         TriedWith(older) == TriedWith(newer) && older.Bytes.Length <= Math.Min(SmallBytes, 2 * newer.Bytes.Length)
         && newer.Bytes.Length <= SmallBytes;
 
-    private long TriedWith(SqlSegment segment) => _tried.TryGetValue(segment, out var stamp) ? stamp.Value : segment.Time;
+    private long TriedWith(SqlSegment segment) => _tried.TryGetValue(segment, out var stamp) ? stamp.Value : 0;
 }

@@ -24,7 +24,7 @@ internal enum SegmentKind : byte
     /// <summary>Rows on their way to another silo. They are never stored.</summary>
     Block,
 
-    /// <summary>Events that had no match in a joined table, in JSON lines. The time identifies the joined tables.</summary>
+    /// <summary>Events that had no match in a joined table, in JSON lines. The time is at least that of the latest, in ticks.</summary>
     Waiting,
 }
 

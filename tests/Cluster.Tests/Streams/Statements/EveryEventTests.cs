@@ -72,6 +72,17 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
             "SELECT approx_count_distinct(n), max(r) FROM EVENTS JOIN zones USING (k) JOIN unnest([1, 2]) u(r) ON true",
             "SELECT region, n FROM EVENTS JOIN zones USING (k) QUALIFY row_number() OVER (PARTITION BY region ORDER BY n) = 1",
             "SELECT window_start, region, count(*) FROM MINUTES JOIN zones USING (k) GROUP BY ALL",
+            "SELECT a.region, b.region AS other, n FROM EVENTS e JOIN zones a USING (k) JOIN zones b ON b.k = e.n % 4",
+
+            // These keep rows by key.
+            "SELECT region, median(n)::INT FROM EVENTS JOIN zones USING (k) GROUP BY region",
+            "SELECT region, count(*) FROM EVENTS e, unnest([0, e.k, e.k]) u(x) JOIN zones z ON z.k = u.x GROUP BY region",
+            "SELECT n, e.k, u.k AS own, z.region FROM EVENTS e, unnest([0, e.n % 4]) u(k) JOIN zones z USING (k) JOIN zones o ON o.k = z.k",
+            "SELECT n, b.region FROM EVENTS e, zones a, zones b WHERE a.region <> 'z1' AND e.k = a.k AND b.k = a.k + 1 AND n <> 4",
+            "SELECT n, region FROM zones JOIN (SELECT n, unnest([0, k]) AS k FROM EVENTS) USING (k)",
+            "SELECT n FROM (SELECT n, unnest([0, k]) AS k FROM EVENTS) SEMI JOIN zones USING (k)",
+            "SELECT region, count(*) FROM EVENTS a JOIN EVENTS b USING (k) JOIN zones USING (k) GROUP BY region",
+            "SELECT region FROM (SELECT DISTINCT k FROM EVENTS) e ASOF JOIN zones z ON e.k = z.k AND e.k >= length(z.region) - 2",
         ];
         var file = _folder.Write("1.csv", $"k,n,t\n{string.Concat(Enumerable.Range(0, 12).Select(n => $"{n % 4},{n},2024-01-01\n"))}");
         await Sql.RunAsync("CREATE TABLE zones AS SELECT range AS k, 'z' || range AS region FROM range(2)");
@@ -121,19 +132,59 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         Task SinkHasAsync(string row) => Sql.BecomesAsync("SELECT n, title FROM tops GROUP BY ALL HAVING sum(op) > 0", row);
     }
 
-    [LongestFact]
-    public async Task Events_WithoutAMatch_BeyondTheLimit_AreCountedAsLate()
+    [LongFact]
+    public async Task Rows_OfOneEvent_EachWaitForTheirOwnMatch_AlsoAfterAStop()
     {
-        var log = _folder.Write("1.log", string.Concat(Enumerable.Repeat($"{new string('x', 1000)}\n", 20_000)));
+        var (log, output) = (_folder.Write("1.log", "a b\nb c b\n"), _folder.File("out.csv"));
+        await Sql.RunAsync("CREATE TABLE words AS SELECT 'a' AS word");
+        await Sql.RunAsync($"CREATE STREAM spelled INTO '{output}' AS "
+            + $"SELECT word FROM (SELECT unnest(split(line, ' ')) AS word FROM follow('{log}')) JOIN words USING (word)");
+        await Sql.BecomesAsync("FROM spelled", "a");
+
+        await Sql.RunAsync("INSERT INTO words VALUES ('b')");
+        await Sql.BecomesAsync("FROM spelled", "a; b; b; b");
+        await Sql.RunAsync("ALTER STREAM spelled STOP");
+        await Sql.RunAsync("INSERT INTO words VALUES ('c')");
+        await Sql.RunAsync("ALTER STREAM spelled START");
+        await Sql.BecomesAsync("FROM spelled", "a; b; b; b; c");
+        await Sql.RunAsync("DROP STREAM spelled");
+
+        Assert.Equal(["word", "a", "b", "b", "b", "c"], await File.ReadAllLinesAsync(output, Token));
+    }
+
+    [LongTheory]
+    [InlineData("merging", "window_start, k")]
+    [InlineData("keyed", "window_start, ROLLUP (k) HAVING k IS NOT NULL")]
+    public async Task Event_WithoutAMatch_WaitsUntilItIsLate(string name, string groups)
+    {
+        var file = _folder.Write("1.csv", "k,t\n1,2024-01-01 00:00:10\n2,2024-01-01 00:00:10\n3,2024-01-01 00:00:10\n");
+        await Sql.RunAsync($"CREATE TABLE {name}_keys AS SELECT 1 AS k");
+        await Sql.RunAsync($"CREATE STREAM {name}_minutes AS SELECT k, count(*) "
+            + $"FROM tumble(follow('{file}'), t, INTERVAL 1 MINUTE, lateness => INTERVAL 1 SECOND) "
+            + $"JOIN {name}_keys USING (k) GROUP BY {groups}");
+        await Sql.BecomesAsync($"FROM {name}_minutes", "1,1");
+
+        await Sql.RunAsync($"INSERT INTO {name}_keys VALUES (2)");
+        await Sql.BecomesAsync($"FROM {name}_minutes", "1,1; 2,1");
+        await File.AppendAllTextAsync(file, "1,2024-01-01 00:05:00\n", Token);
+        await Sql.BecomesAsync($"FROM {name}_minutes", "1,1; 1,1; 2,1");
+
+        await Eventually.GivesAsync(() => cluster.Client.Streams.Get($"{name}_minutes").GetStatusAsync(Token), status => status.Late == 1);
+        await Sql.RunAsync($"DROP STREAM {name}_minutes");
+    }
+
+    [LongestFact]
+    public async Task Events_WithoutAMatch_BeyondTheLimit_FailTheStreamUntilTheirRowExists()
+    {
+        var log = _folder.Write("1.log", string.Concat(Enumerable.Repeat($"{new string('x', 1000)}\n", 70_000)));
         await Sql.RunAsync("CREATE TABLE watched AS SELECT 'a' AS line");
         await Sql.RunAsync($"CREATE STREAM watching AS SELECT count(*) FROM follow('{log}') JOIN watched USING (line)");
-        var status = await Eventually.GivesAsync(
-            () => cluster.Client.Streams.Get("watching").GetStatusAsync(Token), status => status.Events == 20_000);
+        await Sql.ReportsAsync("of its events have no match in watched");
 
         await Sql.RunAsync("INSERT INTO watched VALUES (repeat('x', 1000))");
+        await Sql.RunAsync("ALTER STREAM watching START");
 
-        Assert.InRange(status.Late, 1, 19_999);
-        await Sql.BecomesAsync("FROM watching", $"{20_000 - status.Late}");
+        await Sql.BecomesAsync("FROM watching", "70000");
         await Sql.RunAsync("DROP STREAM watching");
     }
 

@@ -64,13 +64,42 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
         return Named(rows, table, names, rows.Names);
     }
 
+    /// <summary>Binds joins that follow a comma, and begin with a function of the columns before it. The rows include these.</summary>
+    private async Task<Scope> AfterCommaAsync(JsonObject comma, Scope before, JsonObject table)
+    {
+        if (table.Type() == "JOIN")
+        {
+            return table.Text("join_type") is "RIGHT" or "FULL"
+                ? throw Refusal.Of("a table function is in a RIGHT or FULL join", "Call the function in a subquery.")
+                : await JoinAsync(table, await AfterCommaAsync(comma, before, table["left"]!.AsObject()), before.Columns);
+        }
+
+        var pair = comma.DeepClone().AsObject();
+        pair["right"] = table.DeepClone();
+        var function = await LateralAsync(pair, before);
+        return new(new JoinRelation("INNER", false, before.Rows, function.Rows, []), function.Columns);
+    }
+
     private async Task<Scope> JoinAsync(JsonObject join)
+    {
+        var (left, right) = (await TableAsync(join["left"]!.AsObject()), join["right"]!.AsObject());
+        if (join.Text("ref_type") != "CROSS" || right.Type() != "JOIN" || !BeginsLateral(right))
+            return await JoinAsync(join, left, []);
+
+        var after = await AfterCommaAsync(join, left, right);
+        return new(after.Rows, [.. left.Columns, .. after.Columns]);
+
+        static bool BeginsLateral(JsonNode table) =>
+            table.Type() == "JOIN" ? BeginsLateral(table["left"]!) : Expressions.HasColumns(table["function"]);
+    }
+
+    /// <summary>Joins rows that are already bound. The condition may also name some columns before a comma.</summary>
+    private async Task<Scope> JoinAsync(JsonObject join, Scope left, IReadOnlyList<ScopeColumn> before)
     {
         var (kind, isAsOf) = (join.Text("join_type")!, join.Text("ref_type") == "ASOF");
         if (isAsOf && (kind is not ("INNER" or "LEFT") || join["condition"] is null))
             throw Refusal.Of("it has this kind of ASOF JOIN", "Write ASOF JOIN or ASOF LEFT JOIN, with ON.");
 
-        var left = await TableAsync(join["left"]!.AsObject());
         var right =
             await (Expressions.HasColumns(join["right"]!["function"]) ? LateralAsync(join, left) : TableAsync(join["right"]!.AsObject()));
         var shared = join.Text("ref_type") == "NATURAL"
@@ -79,14 +108,19 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
         var pairs = shared.Select(name => (Left: left.Find(null, name)!, Right: right.Find(null, name)!)).ToList();
 
         List<ScopeColumn> columns = [.. left.Columns, .. right.Columns];
-        var conditions = await ConditionsAsync(Expressions.Split(join["condition"]).Select(new Scope(left.Rows, columns).Resolve)
+        var visible = new Scope(left.Rows, [.. columns, .. before]);
+        var conditions = await ConditionsAsync(Expressions.Split(join["condition"]).Select(visible.Resolve)
             .Concat(pairs.Select(
                 pair => Tree.Compare("COMPARE_EQUAL", Scope.Reference(pair.Left.Column), Scope.Reference(pair.Right.Column)))));
         var isSymmetric = kind == "INNER" && !isAsOf;
         var beginsWithConstant = isSymmetric && left.Rows.IsConstant && !right.Rows.IsConstant;
-        Relation rows = await FollowTableAsync(kind == "RIGHT" || beginsWithConstant
-            ? new JoinRelation(kind == "RIGHT" ? "LEFT" : kind, isAsOf, right.Rows, left.Rows, conditions)
-            : new JoinRelation(kind, isAsOf, left.Rows, right.Rows, conditions));
+        var isSwapped = kind == "RIGHT" || beginsWithConstant;
+        var (outer, inner) = isSwapped ? (right.Rows, left.Rows) : (left.Rows, right.Rows);
+        var joinsTable = inner.IsConstant && tree.HasCopy(join[isSwapped ? "left" : "right"]!);
+        Relation rows = await FollowTableAsync(new(kind == "RIGHT" ? "LEFT" : kind, isAsOf, outer, inner, conditions)
+        {
+            Waits = joinsTable && kind is "INNER" or "SEMI" && outer is { IsAppendOnly: true, IsConstant: false },
+        });
         if (kind is "SEMI" or "ANTI")
             return new(rows, left.Columns);
 

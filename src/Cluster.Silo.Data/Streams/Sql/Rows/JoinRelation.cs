@@ -29,6 +29,11 @@ internal sealed record Condition(string Sql)
 /// <summary>A join whose kind is INNER, LEFT, FULL, SEMI or ANTI.</summary>
 internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Relation Right, Condition[] Conditions) : Relation
 {
+    /// <summary>Whether the left rows are events that wait until a table on the right has a match for them.</summary>
+    public bool Waits { get; init; }
+
+    public override bool HasWaitingJoin => Waits || Left.HasWaitingJoin;
+
     public override IEnumerable<string> Columns => Kind is "SEMI" or "ANTI" ? Left.Columns : Left.Columns.Concat(Right.Columns);
 
     public override Dictionary<string, long> Lags => field ??= IsRowWise ? Left.Lags
@@ -67,15 +72,22 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
 
     /// <summary>
     /// Filters before the join where that gives the same rows, so that fewer are kept. A <see cref="TimeFilter"/> has no watermark, so it
-    /// stays after a join that a watermark frees.
+    /// stays after a join that a watermark frees. It also stays after one that waits, whose events cannot be retracted.
     /// </summary>
     public override Relation Where(Condition condition) =>
-        condition.ReadsClock && ExpiresAt is not [null, null] ? base.Where(condition)
-        : Kind != "FULL" && Left.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left.Where(condition), Right, Conditions)
-        : !IsInner || IsRowWise ? base.Where(condition)
-        : Right.Covers(condition.Sql) ? new JoinRelation(Kind, IsAsOf, Left, Right.Where(condition), Conditions)
+        condition.ReadsClock && (Waits || ExpiresAt is not [null, null]) ? base.Where(condition)
+        : Kind != "FULL" && Left.Covers(condition.Sql) ? With(Left.Where(condition), Right, Conditions)
+        : !IsInner || (IsRowWise && !FindsMatch(condition)) ? base.Where(condition)
+        : Right.Covers(condition.Sql) ? With(Left, Right.Where(condition), Conditions)
         : condition.ReadsClock ? base.Where(condition)
-        : new JoinRelation(Kind, IsAsOf, Left, Right, [.. Conditions, condition]);
+        : With(Left, Right, [.. Conditions, condition]);
+
+    /// <summary>Whether a condition of WHERE says which row an event waits for, as it does after a comma.</summary>
+    private bool FindsMatch(Condition condition) => Waits && !Right.Covers(condition.Sql) && (condition.IsEquality || Conditions is []);
+
+    /// <summary>A copy made by <c>with</c> would keep the old <see cref="Lags"/>.</summary>
+    private JoinRelation With(Relation left, Relation right, Condition[] conditions) =>
+        new(Kind, IsAsOf, left, right, conditions) { Waits = Waits };
 
     /// <summary>A side's rows are reached by their own changes, and by those of the other side within the bounds.</summary>
     private Dictionary<string, long> LagsOf(Relation side, Relation other, Dictionary<string, long> otherLags) => (

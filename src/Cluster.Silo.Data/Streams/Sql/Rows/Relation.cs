@@ -25,6 +25,9 @@ internal abstract partial record Relation
 
     public virtual bool HasAtMostOneRow => false;
 
+    /// <summary>Whether a condition could reach a join that <see cref="JoinRelation.Waits"/>, and decide which events wait there.</summary>
+    public virtual bool HasWaitingJoin => false;
+
     /// <summary>The watermark after which a row is final, or null.</summary>
     public string? FinalAt => TimeOf(Lags);
 
@@ -82,10 +85,13 @@ internal sealed record Filter(Relation Input, string Condition) : RowWise(Input)
 {
     public override bool HasAtMostOneRow => Input.HasAtMostOneRow;
 
-    /// <summary>A time filter goes below this one if it can free the state of a join there.</summary>
-    public override Relation Where(Condition condition) => condition.ReadsClock && Input.Where(condition) is not TimeFilter and var below
-        ? new Filter(below, Condition)
-        : base.Where(condition);
+    public override bool HasWaitingJoin => Input.HasWaitingJoin;
+
+    /// <summary>A condition goes below this one if it can change the state of a join there.</summary>
+    public override Relation Where(Condition condition) =>
+        (condition.ReadsClock || HasWaitingJoin) && Input.Where(condition) is not TimeFilter and var below
+            ? new Filter(below, Condition)
+            : base.Where(condition);
 }
 
 /// <summary>Has the rows that pass some comparisons with the current time. A row can enter or leave at any watermark.</summary>

@@ -106,9 +106,16 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
         var (kind, columns) = ($"{(join.IsAsOf ? "ASOF " : "")}{join.Kind} JOIN", join.Right.UsedBy([.. used, on]));
         var tag = join.Kind == "FULL" ? $"coalesce(l.{Tag}, r.{Tag})" : $"l.{Tag}";
         var right = await OpenAsync(join.Right, columns);
-        var left = await OpenAsync(join.Left, [.. used, on, join.IsRowWise ? right[0].Sql : null]);
+        string?[] needed = [.. used, on, join.IsRowWise ? right[0].Sql : null, join.Waits ? join.Left.FinalAt : null];
+        var left = await OpenAsync(join.Left, needed);
+        if (join.Waits)
+        {
+            var unmatched = $"WHERE NOT EXISTS (FROM ({right[0].Sql}) r WHERE {on})";
+            return await LookUpAsync(join, left, join.Left.UsedBy(needed), unmatched, used, JoinTable);
+        }
+
         if (join.IsRowWise)
-            return left.ConvertAll(step => step.Select(used, $"{kind} ({Candidates(join, right[0].Sql, columns)}) r ON {on}", tag));
+            return left.ConvertAll(JoinTable);
 
         var pairs = join.Compared(condition => condition.IsEquality).ToList();
         var lacksKeys = pairs.Count == 0 && times.Contains(null);
@@ -130,9 +137,29 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
             used, $"{kind} ({Candidates(join, Reading(RowStepKind.Join, tables[1]).Sql, columns)}) r ON l.{Tag} = r.{Tag} AND {on}", tag);
         return [joined with { Step = joined.Step with { Outer = join.Outer } }];
 
+        OpenStep JoinTable(OpenStep step) => step.Select(used, $"{kind} ({Candidates(join, right[0].Sql, columns)}) r ON {on}", tag);
+
         Task<int> SideAsync(Relation side, List<OpenStep> steps, IEnumerable<string> keys, string? time, bool mayExpire) => writer.EndAsync(
             steps, [.. keys.Zip(types, (key, type) => StepWriter.KeyOf($"({key})::{type}", type)).OfType<string>()], time,
             side.UsedBy([.. used, on]), ExpiryOf(join, side, time, mayExpire && (join.IsAppendOnly || join.Lags.Count == 0)));
+    }
+
+    /// <summary>
+    /// Joins events with a table in a step that keeps those without a match. While events are read, one query sees one version of the
+    /// table, so it can join most of them itself and send only the rest to that step.
+    /// </summary>
+    private async Task<List<OpenStep>> LookUpAsync(
+        JoinRelation join, List<OpenStep> events, string[] kept, string unmatched, string[] used, Func<OpenStep, OpenStep> joinTable)
+    {
+        var time = join.Left.FinalAt;
+        var waiting = writer.KeyByRow(await writer.EndAsync(
+            events.ConvertAll(step => step.Events is null ? step : step.Select(kept, unmatched)), [], time, kept,
+            ExpiryOf(join, join.Left, time, mayExpire: true, keepsRows: false)));
+        var joined = await writer.EndAsync([joinTable(Events(RowStepKind.Lookup, waiting))], [], null, used, RowExpiry.Never);
+        return [.. events.Where(step => step.Events is not null).Select(joinTable), Events(RowStepKind.Map, writer.KeyByRow(joined))];
+
+        static OpenStep Events(RowStepKind kind, int table) =>
+            Reading(kind, table) with { Step = new(kind, [table]) { IsAppendOnly = true } };
     }
 
     private static bool HasSmallSide(JoinRelation join) => join.Left.HasAtMostOneRow || join.Right.HasAtMostOneRow || join.Left.IsConstant;

@@ -77,6 +77,9 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         return lines.Bytes;
     }
 
+    public async Task<long?> StampAsync(StreamCode code, CancellationToken cancellationToken) =>
+        await (await CopiesAsync(code, cancellationToken)).Current.TryUpdateAsync(cancellationToken);
+
     public StepRunner RunnerOf(StreamCode code) => async (step, rows, stop) =>
     {
         var (plan, script) = (SettingsOf(code).Plan, new SqlScript(MaxOutputBytes));
@@ -107,7 +110,7 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
 
     /// <summary>Other steps join a row again to retract it, and must get the same result.</summary>
     private static bool MayJoinCurrentRows(RowPlan plan, RowStep step) =>
-        plan.IsAppendOnly && step.Kind is RowStepKind.Map or RowStepKind.Join;
+        step.IsAppendOnly || (plan.IsAppendOnly && step.Kind is RowStepKind.Map or RowStepKind.Join);
 
     private static List<JoinedTable> UsedBy(RowStep step, IEnumerable<JoinedTable> copies) =>
         [.. copies.Where(copy => step.Query.Contains(copy.Name, StringComparison.Ordinal))];

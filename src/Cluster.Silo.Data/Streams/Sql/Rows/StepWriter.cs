@@ -73,12 +73,15 @@ internal sealed class StepWriter(PlanningSession session)
         static string Unquoted(string name) => name[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal);
     }
 
-    /// <summary>Adds the step that passes on a table's rows by the clock.</summary>
-    public void AddClock(int input, int output)
+    /// <summary>Spreads the rows of a table without keys over the silos, and over the runs of a step.</summary>
+    public int KeyByRow(int table)
     {
-        Tables[input] = Tables[input] with { IsKeyedByRow = true };
-        Steps.Add(new(RowStepKind.Clock, [input], output));
+        Tables[table] = Tables[table] with { IsKeyedByRow = true };
+        return table;
     }
+
+    /// <summary>Adds the step that passes on a table's rows by the clock.</summary>
+    public void AddClock(int input, int output) => Steps.Add(new(RowStepKind.Clock, [KeyByRow(input)], output));
 
     /// <summary>Ends some steps in a new table, and returns its number.</summary>
     public async Task<int> EndAsync(List<OpenStep> steps, string[] keys, string? time, string[] columns, RowExpiry expiry)

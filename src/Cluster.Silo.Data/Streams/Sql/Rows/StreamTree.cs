@@ -30,6 +30,8 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
     public bool HasSource(JsonNode node) => node.Nodes().Any(table => SourceOf(table) is not null);
 
+    public bool HasCopy(JsonNode node) => node.Nodes().Any(table => Copies.Any(copy => copy.Name == table.Text("table_name")));
+
     /// <summary>Makes a source of a query over the copies. Returns null if it reads none, or has a column that JSON may change.</summary>
     public async Task<Scan?> TryFollowAsync(ConstantRows rows)
     {
@@ -128,7 +130,7 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
                     throw Refusal.Of($"{outside.Text("table_name")} is both a table and a WITH query", "Rename the WITH query.");
             }
 
-            table.ReplaceWith(Tree.Subquery(QueryTree.SelectAll(Tree.Subquery(copy, null, named["aliases"])), alias, names));
+            table.ReplaceWith(Tree.Subquery(QueryTree.SelectAll(Tree.Subquery(copy, alias, named["aliases"])), alias, names));
             return true;
         }
 

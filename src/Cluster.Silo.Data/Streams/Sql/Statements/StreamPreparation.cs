@@ -127,14 +127,16 @@ internal sealed class StreamPreparation(
         }
     }
 
-    /// <summary>Returns null if the query's partial results cannot be merged, or if KEEP has to remove their keys.</summary>
+    /// <summary>Returns null if the query's partial results cannot be merged, KEEP has to remove their keys, or rows must wait.</summary>
     private async Task<ContinuousPlan?> TryPlanMergingAsync(CreateStream create, FollowedSource source, CancellationToken stop)
     {
         try
         {
             IReadOnlyList<ResultColumn> given = source.Columns;
             var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(given), stop);
-            return create.Keep is null || plan.IsAppendOnly ? plan : null;
+            var session = new PlanningSession(workers, newBinder, plan.Folder, stop);
+            var allowsKeep = create.Keep is null || plan.IsAppendOnly;
+            return allowsKeep && await UnmatchedEvents.SufficeAsync(plan, given, session) ? plan : null;
         }
         catch (TableException e) when (Refusal.Is(e))
         {

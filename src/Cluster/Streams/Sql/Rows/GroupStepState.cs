@@ -14,10 +14,12 @@ internal sealed class GroupStepState(RowPlan plan, RowStep step, RowStore store)
 
     public override bool HasDue(long now) => _expiry >= RowExpiry.Forget && _deadlines.HasDue(now);
 
-    public override void Expire(long watermark)
+    public override long Expire(long watermark)
     {
         foreach (var due in _expiry == RowExpiry.Watermark ? _deadlines.FindDue(watermark) : [])
             Drop(due.Key);
+
+        return 0;
     }
 
     protected override void Begin(RowTable[] changes, RowEpoch epoch)

@@ -10,18 +10,19 @@ internal sealed class JoinStepState(RowPlan plan, RowStep step, RowStore store) 
 
     public override bool HasDue(long now) => Array.Exists(_sides, side => side.Expiry >= RowExpiry.Forget && side.Rows.HasDue(now));
 
-    public override void Expire(long watermark)
+    public override long Expire(long watermark)
     {
         foreach (var (rows, _) in _sides.Where(side => side.Expiry == RowExpiry.Watermark))
             rows.AddAll(rows.FindDue(watermark), -1);
+
+        return 0;
     }
 
     protected override void Begin(RowTable[] changes, RowEpoch epoch)
     {
         foreach (var ((rows, expiry), arrived) in _sides.Zip(changes).Where(side => side.First.Expiry >= RowExpiry.Forget))
         {
-            arrived.AddAll(arrived.Take().Select(row =>
-                row.Count < 0 ? row : row with { Row = TextValues.Prepend(epoch.KeptUntil, TextValues.Skip(row.Row)) }));
+            epoch.StampArrivals(arrived);
 
             // After a failed run, the changes may already have the retraction.
             (expiry == RowExpiry.Forget ? rows : arrived)

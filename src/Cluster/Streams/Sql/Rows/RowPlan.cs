@@ -80,6 +80,10 @@ internal sealed record RowStep(RowStepKind Kind, int[] Inputs, int Output = 0, s
 
     /// <summary>Whether a change affects only results at its time or later. A tag is then followed by the earliest such time.</summary>
     public bool IsOrdered { get; init; }
+
+    /// <summary>Whether its input never loses a row, even if other steps of the plan retract rows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAppendOnly { get; init; }
 }
 
 internal enum RowStepKind
@@ -98,6 +102,9 @@ internal enum RowStepKind
 
     /// <summary>Has no query. It passes on each row while the clock is at or after the row's first column, and before its time.</summary>
     Clock,
+
+    /// <summary>Gets new events, and kept ones if a joined table has changed, each with its own tag. Keeps the unmatched.</summary>
+    Lookup,
 }
 
 /// <summary>A source of a <see cref="RowPlan"/>.</summary>

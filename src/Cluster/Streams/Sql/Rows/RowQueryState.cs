@@ -23,6 +23,10 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     private bool _hasFailed;
     private long _closed;
 
+    /// <summary>The stamp of the joined tables that all waiting events have met.</summary>
+    private long? _tables;
+    private Task<long?>? _nextTables;
+
     /// <summary>The first epoch of a run always runs the steps, to find out whether any still fails.</summary>
     private bool _hasRead = true;
 
@@ -48,6 +52,10 @@ internal sealed class RowQueryState : OperatorState, ISqlState
 
     public HashSet<int> Senders { get; } = [];
 
+    private IStepRunners Runners => _flow.Run.Services!.GetRequiredService<IStepRunners>();
+
+    private bool WaitsForTables => Array.Exists(_steps, step => step.WaitsForTables);
+
     public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => _store.Load(stored, isOwn);
 
     public override void Start(StreamFlow flow)
@@ -62,7 +70,7 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     public bool EndReading()
     {
         (var hasRead, _hasRead) = (_hasRead, false);
-        return hasRead || Array.Exists(_steps, step => step.HasDue(MicrosOf(_flow.Run.Clock())));
+        return hasRead || Array.Exists(_steps, step => step.HasDue(MicrosOf(_flow.Run.Clock()))) || PollTables();
     }
 
     public override void Add(byte[] block, byte[]? stamps) => _blocks.Add(block);
@@ -88,7 +96,7 @@ internal sealed class RowQueryState : OperatorState, ISqlState
             return true;
         }
 
-        Array.ForEach(_steps, step => step.Expire(_closed));
+        _flow.Outcomes.Add(new EventCounts { Late = _steps.Sum(step => step.Expire(_closed)) });
         var hasSink = _flow.Code.Outputs.Any(output => !output.TakesDeadLetters);
         var changes = _result.Apply(epoch, _closed, hasSink);
         _flow.BeginResults([], close.Watermark, DateTimeKind.Utc);
@@ -108,6 +116,19 @@ internal sealed class RowQueryState : OperatorState, ISqlState
 
     private static long MicrosOf(long ticks) => (ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
 
+    /// <summary>Returns whether the last look at the joined tables found a change for waiting events, and starts the next look.</summary>
+    private bool PollTables()
+    {
+        if (!WaitsForTables || _nextTables is { IsCompleted: false })
+            return false;
+
+        var stamp = _nextTables?.GetAwaiter().GetResult();
+        _nextTables = Task.Run(() => Runners.StampAsync(_flow.Code, _flow.Run.Stopping));
+        return IsNew(stamp);
+    }
+
+    private bool IsNew(long? stamp) => stamp is not null && stamp != _tables;
+
     private RowEpoch NewEpoch(bool isFirst)
     {
         var now = _flow.Run.Clock();
@@ -119,8 +140,9 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     private async Task<(RowEpoch, long)> RunStepsAsync()
     {
         var (shuffle, stop) = (new RowShuffle(Exchange, _flow.Run.Share.Owners), _flow.Run.Stopping);
-        var runner = _flow.Run.Services!.GetRequiredService<IStepRunners>().RunnerOf(_flow.Code);
-        var epoch = NewEpoch(isFirst: shuffle.Owns([]) && _started.Count == 0);
+        var runner = Runners.RunnerOf(_flow.Code);
+        var tables = WaitsForTables ? await Runners.StampAsync(_flow.Code, stop).ConfigureAwait(false) : null;
+        var epoch = NewEpoch(isFirst: shuffle.Owns([]) && _started.Count == 0) with { HasNewTables = IsNew(tables) };
         if (_plan.ReadsClock)
         {
             // One silo's clock counts. Otherwise a row could pass both ts > now() and ts <= now(), on different silos.
@@ -141,7 +163,7 @@ internal sealed class RowQueryState : OperatorState, ISqlState
             error = await step.RunAsync(epoch, runner, stop).ConfigureAwait(false) ?? error;
         }
 
-        _error = error;
+        (_error, _tables) = (error, error is null ? tables : null);
         _hasFailed = await shuffle.RunAsync(epoch.Changes, [_plan.Result], error is null ? 0 : 1, stop).ConfigureAwait(false) != 0;
         return (epoch, late);
     }

@@ -22,6 +22,9 @@ internal delegate Task<(byte[] Lines, string? Error)> StepRunner(RowStep step, L
 internal interface IStepRunners
 {
     StepRunner RunnerOf(StreamCode code);
+
+    /// <summary>Returns a number that changes with the tables that a stream joins, or null while they cannot be read.</summary>
+    Task<long?> StampAsync(StreamCode code, CancellationToken cancellationToken);
 }
 
 /// <summary>Reads the output of a step. Each line is a JSON object with one list of strings: table, tag, key and row.</summary>

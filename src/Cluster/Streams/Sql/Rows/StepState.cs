@@ -24,6 +24,9 @@ internal abstract class StepState
 
     public RowStep Step { get; }
 
+    /// <summary>Whether the step must run again when a joined table changes.</summary>
+    public virtual bool WaitsForTables => false;
+
     protected RowPlan Plan { get; }
 
     public static StepState Of(RowPlan plan, RowStep step, RowStore store) => step.Kind switch
@@ -31,16 +34,15 @@ internal abstract class StepState
         RowStepKind.Map => new MapState(plan, step, store),
         RowStepKind.Join => new JoinStepState(plan, step, store),
         RowStepKind.Clock => new ClockStepState(plan, step, store),
+        RowStepKind.Lookup => new LookupStepState(plan, step, store),
         _ => new GroupStepState(plan, step, store),
     };
 
     /// <summary>Whether the clock has reached some rows, so that the step must run without input.</summary>
     public virtual bool HasDue(long now) => false;
 
-    /// <summary>Drops the rows that no change can reach anymore.</summary>
-    public virtual void Expire(long watermark)
-    {
-    }
+    /// <summary>Drops the rows that no change can reach anymore. Returns the number of events that this makes late.</summary>
+    public virtual long Expire(long watermark) => 0;
 
     /// <summary>Turns the changes of the step's inputs into changes of its output. Returns the query's error, or null.</summary>
     public async Task<string?> RunAsync(RowEpoch epoch, StepRunner runner, CancellationToken cancellationToken)
@@ -55,7 +57,7 @@ internal abstract class StepState
 
         Begin(changes, epoch);
         var (keys, rows, bytes, error) = (new List<byte[]>(), new List<StepRows>(), 0L, default(string));
-        var touched = changes is [var only] ? only.Keys : changes.SelectMany(table => table.Keys).Distinct(KeyComparer.Instance);
+        var touched = KeysOf(changes, epoch);
         foreach (var key in epoch.IsFirst && Step.RunsAtStart ? touched.DefaultIfEmpty([]) : touched)
         {
             var first = rows.Count;
@@ -96,6 +98,10 @@ internal abstract class StepState
     {
     }
 
+    /// <summary>The keys for which the query must run.</summary>
+    protected virtual IEnumerable<byte[]> KeysOf(RowTable[] changes, RowEpoch epoch) =>
+        changes is [var only] ? only.Keys : changes.SelectMany(table => table.Keys).Distinct(KeyComparer.Instance);
+
     /// <summary>Adds the rows that the query needs for a key, which has a number in its run. Changes no state.</summary>
     protected abstract void Collect(byte[] key, int number, RowTable[] changes, List<StepRows> rows);
 
@@ -129,4 +135,12 @@ internal abstract class StepState
 /// <param name="Now">The silo's clock. If the plan <see cref="RowPlan.ReadsClock"/>, all silos have the same time.</param>
 /// <param name="KeptUntil">When KEEP elapses for what arrives now.</param>
 /// <param name="IsFirst">Whether this silo runs the steps that <see cref="RowStep.RunsAtStart"/>.</param>
-internal sealed record RowEpoch(RowTable[] Changes, long Now, long KeptUntil, bool IsFirst);
+internal sealed record RowEpoch(RowTable[] Changes, long Now, long KeptUntil, bool IsFirst)
+{
+    /// <summary>Whether the joined tables have changed since the steps last ran without an error.</summary>
+    public bool HasNewTables { get; init; }
+
+    /// <summary>Makes <see cref="KeptUntil"/> the time of the rows that some changes add.</summary>
+    public void StampArrivals(RowTable changes) => changes.AddAll(changes.Take().Select(row =>
+        row.Count < 0 ? row : row with { Row = TextValues.Prepend(KeptUntil, TextValues.Skip(row.Row)) }));
+}
