@@ -16,9 +16,9 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
 
     public ParseResult Arguments => parseResult;
 
-    public bool Json { get; } = parseResult.GetValue(GlobalOptions.Json);
+    public bool Json { get; } = GlobalOptions.ValueOf<bool>(parseResult, GlobalOptions.JsonName);
 
-    public bool Verbose { get; } = parseResult.GetValue(GlobalOptions.Verbose);
+    public bool Verbose { get; } = GlobalOptions.ValueOf<bool>(parseResult, GlobalOptions.VerboseName);
 
     /// <summary>The value of <c>--if-match</c>, or null.</summary>
     public string? IfMatch =>
@@ -26,7 +26,7 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
 
     /// <summary>The <c>--data</c> folder as an absolute path, or null.</summary>
     /// <exception cref="CommandFailedException">It is a file (exit code 2).</exception>
-    public string? Data => parseResult.GetValue(GlobalOptions.Data) is not { Length: > 0 } data ? null
+    public string? Data => GlobalOptions.ValueOf<string?>(parseResult, GlobalOptions.DataName) is not { Length: > 0 } data ? null
         : File.Exists(Terminal.FullPath(data))
             ? throw new CommandFailedException(
                 ExitCode.Usage, $"--data {data} is a file. Specify the .cluster folder or its parent.")

@@ -109,9 +109,9 @@ internal sealed class CommandLine(Terminal terminal)
     {
         var root = new RootCommand("Runs a cluster on this machine, monitors and scales it, and runs jobs on it.")
         {
-            GlobalOptions.Json,
-            GlobalOptions.Verbose,
-            GlobalOptions.Data,
+            GlobalOptions.Json(),
+            GlobalOptions.Verbose(),
+            GlobalOptions.Data(),
         };
         foreach (var command in groups.SelectMany(group => group.Commands))
             root.Add(command);
