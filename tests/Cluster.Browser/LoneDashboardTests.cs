@@ -52,7 +52,7 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
             StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Page_WhoseDashboardIsGoneForAnHour_LooksStale_AndContinuesWhenItIsBack()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url);

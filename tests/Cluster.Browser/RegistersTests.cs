@@ -246,7 +246,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await host.StopAsync(Cancel);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task PartitionDrill_OfOneSilo_CanBeFollowedByEye()
     {
         await cluster.HealthyAsync();

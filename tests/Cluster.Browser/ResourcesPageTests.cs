@@ -9,7 +9,7 @@ namespace Cluster.Browser;
 [Collection(ClusterCollection.Name)]
 public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium)
 {
-    [LongFact]
+    [LongestFact]
     public async Task WithoutAspire_ThePageShowsLogs_StopsAndStartsSilos_AndReportsAnOutage()
     {
         await cluster.HealthyAsync();
@@ -49,7 +49,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task UnderAspire_ThePageLinksToItsLogs_AndScalesUpAndDown()
     {
         await cluster.HealthyAsync();
@@ -114,7 +114,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
     }
 
     // A restarted silo may join before its predecessor has been evicted.
-    [LongFact]
+    [LongestFact]
     public async Task Pages_WithTwoMembersOfOneName_KeepUpdating()
     {
         await cluster.HealthyAsync();

@@ -81,7 +81,7 @@ public sealed class SignInTests(LoneDashboard dashboard, Chromium chromium) : IC
         static async Task<HttpStatusCode> StatusAsync(HttpClient browser) => (await browser.GetAsync("/api/health", Cancel)).StatusCode;
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Cookie_WorksAtAnotherDashboard_OnlyWithTheSameSessionKey()
     {
         const string Key = "Cluster__Dashboard__SessionKey";
@@ -120,7 +120,7 @@ public sealed class SignInTests(LoneDashboard dashboard, Chromium chromium) : IC
         Assert.Equal(HttpStatusCode.OK, (await own.GetAsync("/api/health", await File.ReadAllTextAsync(file, Cancel))).StatusCode);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SignOut_OnAPhone_SignsOutEveryTab()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url, width: 390);

@@ -46,7 +46,7 @@ public sealed class BoostingTests(RefereedCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public Task SmallTable_GivesTheModelsOfScikitLearn_AlsoInOnnxRuntime() => CompareAsync(
         4000,
         "price max_iter=30",

@@ -12,7 +12,7 @@ public sealed class ModelSelectionTests(RefereedCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task SplitsByTimeAndGroup_HaveTheScoresAndBaselinesOfScikitLearn()
     {
         var (learning, file) = (cluster.Client.Learning, _folder.File("visits.csv"));
@@ -77,7 +77,7 @@ public sealed class ModelSelectionTests(RefereedCluster cluster) : IDisposable
         AssertNear(expected, 1e-3, scores);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(1300, 101, 101, 1)]
     [InlineData(50, 70, 20, 1)]
     [InlineData(700, 70, 5, 100_000)]

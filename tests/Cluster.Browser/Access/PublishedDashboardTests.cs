@@ -27,7 +27,7 @@ public sealed class PublishedDashboardTests
         });
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OrleansPage_WithASiloThatLacksIt_NamesAddDashboard()
     {
         using var folder = new TemporaryFolder();

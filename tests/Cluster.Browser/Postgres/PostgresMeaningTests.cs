@@ -27,13 +27,13 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
     [InlineData("catalog")]
     public Task Statements_HaveEqualResults(string check) => CheckAsync(check);
 
-    [LongFact]
+    [LongestFact]
     public Task RandomQueries_HaveEqualResults_OrFail() => CheckAsync("random", "1", "200");
 
-    [LongFact]
+    [LongestFact]
     public Task RandomFormats_HaveEqualResults_OrFail() => CheckAsync("formats", "1", "60");
 
-    [LongFact]
+    [LongestFact]
     public Task RandomPatterns_HaveEqualResults_OrFail() => CheckAsync("patterns", "1", "80");
 
     [LongestFact]

@@ -25,7 +25,7 @@ public sealed class PostgresToolTests(RunningCluster cluster, PostgresMeaningTes
     [LongFact]
     public Task AbsentFeature_IsRefused_WithoutAdvisingTheOtherDatabase() => CheckAsync("absent");
 
-    [LongFact]
+    [LongestFact]
     public Task Pandas_CreatesAppendsAndReplaces_InOneCommitEach() => CheckAsync("pandas");
 
     [LongFact]

@@ -76,7 +76,7 @@ public sealed class BoostingTests
         BoostingShard Load(FeatureBlock block) => new(plan, block.Rows, [block]);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Shard_LostAfterManyTrees_CatchesUpInSeveralOrders()
     {
         var blocks = Tables.Cut(Tables.Read("diabetes"), 1);

@@ -3,7 +3,7 @@ namespace Cluster.Learning.Training;
 /// <summary>Linear models on long, wide, sparse and weighted rows.</summary>
 public sealed class LargeProblemTests
 {
-    [LongTheory]
+    [LongestTheory]
     [InlineData(90_000, 13, 0, 2, 1e-10)]
     [InlineData(3000, 21, 0, 3, 1e-10)]
     [InlineData(200, 701, 0, 3, 1e-4)]

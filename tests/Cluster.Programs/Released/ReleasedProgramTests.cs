@@ -26,8 +26,11 @@ public sealed class ReleasedProgramTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    /// <summary>One release of each storage format. The longest tests open the folders of all releases.</summary>
     [Theory]
-    [MemberData(nameof(Folders))]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    [InlineData("0.5.0")]
     public async Task DataFolder_OfARelease_HasEverything_AndItsWorkContinues(string release)
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack(release));
@@ -35,9 +38,12 @@ public sealed class ReleasedProgramTests
         await RunAsync(silos, release);
     }
 
-    [LongFact]
-    public Task LastDataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything() =>
-        DataFolder_WhoseSilosAreKilledWhileTheyMigrateIt_HasEverything("0.5.0");
+    [LongestTheory]
+    [InlineData("0.2.0-windows")]
+    [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
+    public Task DataFolder_OfAnotherRelease_HasEverything_AndItsWorkContinues(string release) =>
+        DataFolder_OfARelease_HasEverything_AndItsWorkContinues(release);
 
     /// <summary>The silos die when the first has recorded the format, and again once they store records in new forms.</summary>
     [LongestTheory]

@@ -63,7 +63,7 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         AssertEachOnce();
     }
 
-    [LongFact(Timeout = 400_000)]
+    [LongestFact(Timeout = 400_000)]
     public async Task Table_WhileDriversAreKilledAndDeltaLakeAppends_HasEachEventOnce()
     {
         const string Append = """

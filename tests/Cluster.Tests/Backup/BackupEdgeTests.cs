@@ -45,7 +45,7 @@ public sealed class BackupEdgeTests : IDisposable
             Enumerable.Range(0, count).Select(number => new BackupContent.Register($"{number}", StoredValue.Wrap(new byte[10_000], null)));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Restore_OfAStreamWhoseSinkHasLaterEpochs_WritesNothingTwiceUntilItIsSkipped()
     {
         var (log, copy) = (_folder.File("app.log"), _folder.File("copy.txt"));

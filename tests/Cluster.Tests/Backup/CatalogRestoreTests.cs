@@ -8,7 +8,7 @@ public sealed class CatalogRestoreTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Restore_WithoutTables_BringsBackNamesAndViews_AndLeavesTheFilesAsTheyAre()
     {
         using var store = new TemporaryFolder();

@@ -83,7 +83,7 @@ public sealed class RestoreTests : IDisposable
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Restore_FromSqliteToPostgresAndBack_KeepsEverything()
     {
         await using var server = await PostgresServer.TryStartAsync();

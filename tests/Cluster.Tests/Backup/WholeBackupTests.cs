@@ -128,7 +128,7 @@ public sealed class WholeBackupTests : IDisposable
             Eventually.TrueAsync(() => kafka.Read("lines").Exists(read => read.Message.Value == line), $"the topic has {line}");
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("Sqlite")]
     [InlineData("Redis")]
     public async Task Restore_ReplacesTheReminders(string provider)

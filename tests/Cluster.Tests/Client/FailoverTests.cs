@@ -35,7 +35,7 @@ public sealed class FailoverTests : IAsyncLifetime
     public async Task IdempotentCall_WhoseFirstAttemptsAreLost_IsRepeatedUntilOneAnswers() =>
         Assert.True(await NewGrain.ReadAsync(answerFrom: 3) >= 3);
 
-    [LongFact]
+    [LongestFact]
     public async Task IdempotentCall_ThatAnswersInTime_IsSentOnce()
     {
         var grain = _patient.Grains.GetGrain<IFlaky>("in time");

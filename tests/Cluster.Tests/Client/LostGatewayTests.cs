@@ -9,7 +9,7 @@ namespace Cluster.Tests.Client;
 /// <summary>A silo holds back its responses to a client that has disconnected from it, even if the calls came through another.</summary>
 public sealed class LostGatewayTests
 {
-    [LongFact]
+    [LongestFact]
     public async Task Call_ToAGrainOnASiloThatTheClientHasLeft_IsAnsweredThroughAnother()
     {
         var ended = TestContext.Current.CancellationToken;

@@ -97,7 +97,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
         Assert.InRange(sent.Count, 4, 4 + (words / 1000));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task CsvFile_FormattedByAllSilos_HasTheLinesInOrder(bool isSorted)

@@ -22,7 +22,7 @@ public sealed class EveryReaderTests(StoreSilos silos)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(WithEncoding))]
     [InlineData("bytes", "jsonl")]
     [InlineData("options", "csv")]
@@ -51,7 +51,7 @@ public sealed class EveryReaderTests(StoreSilos silos)
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(WithEncoding))]
     public async Task Utf16_NeedsAMarkOrTheOption_AndAllOfItsCompressedFile(string reader, string ending)
     {
@@ -69,7 +69,7 @@ public sealed class EveryReaderTests(StoreSilos silos)
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(WithEncoding))]
     public async Task Line_ThatIsNotUtf8_IsRefused_UntilTheEncodingIsSetOrLossy(string reader, string ending)
     {

@@ -12,7 +12,7 @@ public sealed class GraphSiloTests(GraphCluster two)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public Task Files_OnOneTwoAndThreeSilos_HaveTheSameBits() => CompareAsync(Edges(3_000, 9_000));
 
     [LongestFact]

@@ -61,7 +61,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ApplicationsCalls_OutliveThoseOfCluster()
     {
         var (silo, client) = (await StartSiloAsync(), await StartClientAsync(isFirst: true));
@@ -78,7 +78,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
         await Task.WhenAll(slow);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ShortResponseTimeout_EndsTheApplicationsCallsAsOrleansDoes_AndOursWithTheirOutcomeUnknown()
     {
         await StartSiloAsync();

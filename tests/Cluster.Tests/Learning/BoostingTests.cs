@@ -94,7 +94,7 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
     public void NarrowTable_IsSpreadOverTheSilos_IfOneCannotHoldIt(long megabytes, int shards) =>
         Assert.Equal(shards, BoostingTraining.CountShards(200_000, 5, megabytes << 20, 4, 2, new() { MemoryBytes = 256 << 20 }));
 
-    [LongFact]
+    [LongestFact]
     public async Task Model_OnOneTwoAndThreeSilos_HasTheSameBits()
     {
         await using var one = await LearningCluster.StartAsync(1, silo => silo.AddClusterLearning(options => options.BlockBytes = 1 << 20));

@@ -35,7 +35,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         _folder.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task DatabaseAwayBeforeTheFirstLock_LocksElectionsAndBreaksWork_LatchesAndBarriersFail()
     {
         var silos = await Task.WhenAll(Enumerable.Range(1, 3).Select(number => StartAsync($"silo-{number}")));
@@ -56,7 +56,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         Assert.Throws<ArgumentException>(() => client.Registers.Get<string>(LockShardRegister.NameOf(Shard)));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloThatWantsNoRegisters_JoinsAndLeaves_RecordsMoveAndTheHolderKeepsItsLock()
     {
         var silo = await StartAsync("silo-1");

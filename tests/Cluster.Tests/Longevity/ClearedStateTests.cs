@@ -12,7 +12,7 @@ public sealed class ClearedStateTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task ClearedStates_ThatAnEarlierActivationWrote_LoseTheirRecords_WithoutAnotherCall()
     {
         await using var aging = await AgingCluster.StartAsync(3);

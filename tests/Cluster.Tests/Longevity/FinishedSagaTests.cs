@@ -55,7 +55,7 @@ public sealed class FinishedSagaTests(ITestOutputHelper output)
         Assert.False((await aging.Client.Sagas.StartAsync("loan", "loan-0", new Loan(0, false), Token)).IsNew);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Purge_DeletesTheFinishedSagasThatMatch_Everywhere_AndFreesTheirIds()
     {
         await using var aging = await AgingCluster.StartAsync(1);

@@ -36,7 +36,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
         await Ping.PingAsync(successor);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(100)]
     [InlineData(-1)]
     [InlineData(int.MaxValue)]

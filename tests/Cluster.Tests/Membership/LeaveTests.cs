@@ -8,7 +8,7 @@ public sealed class LeaveTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Silos_ThatHaveLeft_AreNotNeeded_AndTheLastCannotLeave()
     {
         await using var cluster = await RestartingCluster.StartAsync(3, new() { ["Cluster:Registers:HandOverTimeout"] = "00:00:00" });

@@ -49,7 +49,7 @@ public sealed class OneLineSiloTests : IDisposable
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silos_OfOneFolder_AreOneClusterWithNamesAndPortsOfTheirOwn()
     {
         using var first = Build(Single);

@@ -13,7 +13,7 @@ public sealed class PeerWatchTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>The peer is a row in the table with a closed port. Orleans is kept from evicting it.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Peer_WhosePortRefuses_HasEnded_UnlessItsConnectionStaysOpen(bool staysOpen)

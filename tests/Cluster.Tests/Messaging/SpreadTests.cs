@@ -22,7 +22,7 @@ public sealed class SpreadTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloJoins_TakesItsShareOfLockShards_AndHoldersKeepTheirLocks()
     {
         await using var cluster = new LockCluster();

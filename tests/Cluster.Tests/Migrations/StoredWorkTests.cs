@@ -56,7 +56,7 @@ public sealed class StoredWorkTests : IAsyncLifetime
         await ContinuesAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Streams_StartedByANewBuild_KeepAllTheirPieces_AndContinue()
     {
         (string Name, StreamOutputs Outputs)[] builds =

@@ -67,7 +67,7 @@ public sealed class EngineSwitchTests : IAsyncDisposable
         await AssertCoinsAsync(ada, bob);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task State_ThatBothEnginesChanged_IsRefused_UntilARuleDecides()
     {
         await StartClusterAsync();

@@ -9,7 +9,7 @@ public sealed class OrleansApiFaultTests(PurseCluster cluster) : IClassFixture<P
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Each worker pays from its own purse into a common one, so its balance shows which of its payments took effect.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task SiloKilledUnderLoad_CommitsStay_AbortsLeaveNothing_AndCoinsAreConserved()
     {
         using var stop = new CancellationTokenSource();

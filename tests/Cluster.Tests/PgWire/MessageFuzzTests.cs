@@ -23,7 +23,7 @@ public sealed class MessageFuzzTests
     private static readonly string[] Texts = ["1", "1.5", "-1.5e300", "{1,NULL,\"a\\\"\"}", "{ }", "{", "\\x0", " BC", ""];
     private static readonly int[] Edges = [0, 0, 1, 1, -1, 4, 23, 65_536, int.MaxValue, int.MinValue];
 
-    [LongFact]
+    [LongestFact]
     public async Task Session_WithDamagedMessages_AnswersOrCloses()
     {
         var answers = new StringBuilder();

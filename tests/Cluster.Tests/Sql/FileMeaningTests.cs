@@ -85,7 +85,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync(value, $"read_csv('t.csv', {options})"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("1,1", "2,0.5", "sum(v)", "21000.5")]
     [InlineData("1,1", "2,NA", "count(v)", "21000")]
     [InlineData("1,1\n1,NA", "2,-\n3,0.5", "sum(v)", "21000.5")]
@@ -129,7 +129,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(((20 * Many) + 1, 0.5), (table.Rows.Count, table.Rows[^1][0]));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("""{"v":1}""", """{"v":0.5}""", "sum(v)", "21000.5")]
     [InlineData("""{"v":{"a":[1]}}""", """{"v":{"a":[0.5]}}""", "sum(v.a[1])", "21000.5")]
     [InlineData("""{"v":9007199254740993}""", """{"v":1}""", "max(v)", "9007199254740993")]
@@ -146,7 +146,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync(value, "read_json($path)", "t.jsonl"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("""{"id":2,"v":0.5}""", """[[2,0.5,"2024-01-15",2024]]""")]
     [InlineData("""{"id":2,"note":"new"}""", """[[2,null,null,"new",2024]]""")]
     [InlineData("""{"id":2,"v":3}""", """[[2,3,"2024-01-15",2024]]""")]

@@ -24,7 +24,7 @@ public sealed class SiloDeathTests
     }
 
     /// <summary>Kills a silo while it reads its part, or while it holds rows that the next step needs.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true, "SELECT count(*), sum(delay * (range % 7)) FROM 'flights-200k.parquet', range(350)",
         "SELECT count(*) * 350, sum(delay) * 1050 FROM 'flights-200k.parquet'")]
     [InlineData(

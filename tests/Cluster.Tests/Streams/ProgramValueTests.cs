@@ -6,7 +6,7 @@ namespace Cluster.Tests.Streams;
 [Collection(nameof(StreamSilos))]
 public sealed class ProgramValueTests(StreamSilos silos)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Stream_ThatReadsStaticFields_GetsTheProgramsValues_OrIsRefused()
     {
         using var folder = new TemporaryFolder();

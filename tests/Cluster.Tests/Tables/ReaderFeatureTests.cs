@@ -11,7 +11,7 @@ public sealed class ReaderFeatureTests(TableSilos silos) : TableTest
 {
     private const string Summary = "concat_ws(' ', count(*), sum(id), sum(n), min(shop), max(shop))";
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("deletion_vectors")]
     [InlineData("mapping_by_name")]
     [InlineData("mapping_by_id")]

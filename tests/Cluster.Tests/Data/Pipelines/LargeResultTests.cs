@@ -46,7 +46,7 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
         Assert.Equal(File.ReadLines(path), await cluster.Data.ReadText(path).ToAsyncEnumerable(Token).ToListAsync(Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Enumeration_ThatEndsEarly_DeletesOnlyItsOwnPages()
     {
         await using var other = Texts().ToAsyncEnumerable(Token).GetAsyncEnumerator(Token);

@@ -28,7 +28,7 @@ public sealed class TimeKeyTests(DataCluster cluster) : IDisposable
     [LongFact]
     public Task Operators_InOneSplit_EqualLinq() => CompareAsync(200);
 
-    [LongFact]
+    [LongestFact]
     public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(60_000);
 
     [LongFact]

@@ -38,7 +38,7 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         ("SVR(tol=1e-6)", new SVR { Tol = 1e-6 }),
     ];
 
-    [LongFact]
+    [LongestFact]
     public async Task WeightedModels_OnAStratifiedSplit_PredictAsScikitLearn_AlsoInOnnxRuntime()
     {
         var file = Sample();

@@ -22,7 +22,7 @@ public sealed class FullSiloTests : IAsyncDisposable
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task WeakerOperations_AtTheFullSilo_GoToAnotherReplica()
     {
         await FillAsync();
@@ -48,7 +48,7 @@ public sealed class FullSiloTests : IAsyncDisposable
         await Assert.ThrowsAsync<IOException>(() => Services(_silos[0]).Convergent.MergeAsync(0, "vpassed", ConvergentState.Empty));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SessionRead_ThatOnlyTheFullSiloCanTake_IsAnswered()
     {
         await FillAsync();
@@ -65,7 +65,7 @@ public sealed class FullSiloTests : IAsyncDisposable
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Sweeps_WaitUntilThereIsRoom()
     {
         await FillAsync();

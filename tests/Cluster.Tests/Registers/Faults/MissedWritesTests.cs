@@ -23,7 +23,7 @@ public sealed class MissedWritesTests
         Assert.Equal([false, true], replicas.Select(replica => replica.IsBehind));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_CutOffForSomeWrites_IsNotSettledUntilItHasFetchedThem()
     {
         await using var cluster = new RegisterCluster();

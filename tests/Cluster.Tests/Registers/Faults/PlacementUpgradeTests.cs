@@ -17,7 +17,7 @@ public sealed class PlacementUpgradeTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Shards_OfAMapWithoutARing_MoveToCopysets_WithAllData()
     {
         await using var cluster = new EmbeddedCluster();

@@ -131,7 +131,7 @@ public sealed class EntityFrameworkTests(ShopApplication shop) : IClassFixture<S
         Assert.Contains("already tracks an entity of type Item", refusal.Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SaveChanges_AfterTheTransactionHasTimedOut_SavesNothing_AndLeavesAUsableContextInThePool()
     {
         var pool = new PooledDbContextFactory<ShopContext>(shop.Options());

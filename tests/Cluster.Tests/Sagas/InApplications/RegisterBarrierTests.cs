@@ -28,7 +28,7 @@ public sealed class RegisterBarrierTests(SagaCluster cluster)
         Assert.Equal(40, (await ReadAsync()).Value!.Taken);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Register_AfterMoreSagasThanItHasRoomFor_KeepsFewEntries()
     {
         await CompleteAsync(600);

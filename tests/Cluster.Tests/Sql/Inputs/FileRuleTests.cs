@@ -20,7 +20,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("v\n1…\n1.5\n", "header = true", "max(v)", "1.5")]
     [InlineData("id,v\n1,10\n2,-\n3,9\n", "header := true, sep = ',', QUOTE => '\"'", "max(v)", "10")]
     [InlineData("0,1,2\n5,7,3\n6,1,9\n", "header = true", "sum(\"1\")", "8")]

@@ -9,7 +9,7 @@ public sealed class SparseParquetTests(SplittingCluster cluster) : InputTests(cl
     private const string Rows =
         "SELECT id % 7 * 2 AS small, sha256(id::VARCHAR) AS wide, id, [id % 3] AS tags, 1 AS p FROM range(130000) r(id)";
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("@", "SELECT count(*) FROM (SELECT DISTINCT * EXCLUDE (id) FROM @)")]
     [InlineData("@", "SELECT id FROM @ t(a, b) WHERE b LIKE '000%'")]
     [InlineData("'store://main/@'", "SELECT id FROM @ NATURAL JOIN (SELECT sha256('7') AS wide)")]

@@ -27,7 +27,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
     public Task ManyRandomQueries_InRandomEpochs_EqualOneDuckDb() =>
         IsFull ? CheckSeedsAsync(DateTime.UtcNow.DayOfYear * 10_000, 500) : CheckSeedsAsync(20, 100);
 
-    [LongFact]
+    [LongestFact]
     public Task Plan_HasTheKey_AndNoMoreStateThanNeeded() => Assert.AllAsync<(string Query, string? Key, int State)>(
         [
             ("SELECT count(*) FROM follow()", "", 1),

@@ -17,7 +17,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
         return (query, new SplitAndWhole(cluster).CompareAsync(query, isOrdered));
     });
 
-    [LongFact]
+    [LongestFact]
     public Task RandomFiles_GiveTheAnswersAndErrorsOfOneSilo() => TryAsync(IsFull ? 400 : 24, leastSplit: 0.4, (seed, folder) =>
     {
         var (query, files) = RandomFiles.Write(seed, folder);

@@ -13,7 +13,7 @@ public sealed class TpchTests(ExchangingCluster cluster)
     private static readonly double Scale = double.Parse(
         Environment.GetEnvironmentVariable("CLUSTER_TPCH_SCALE") ?? "0.01", CultureInfo.InvariantCulture);
 
-    [LongFact]
+    [LongestFact]
     public async Task Queries_GiveTheAnswersOfOneDuckDb()
     {
         using var folder = new TemporaryFolder();

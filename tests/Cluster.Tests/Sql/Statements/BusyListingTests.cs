@@ -39,7 +39,7 @@ public sealed class BusyListingTests : IAsyncLifetime
         Task<int> CountQueriesAsync() => WithWorkerAsync(worker => Task.FromResult(worker.Queries));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Listing_WhileTheWorkerIsInUse_HasTheTables_AndSaysWhyAViewHasNoColumns()
     {
         var listed = await WithWorkerAsync(_ => _cluster.Client.Tables.ListAsync(SqlSteps.Token));

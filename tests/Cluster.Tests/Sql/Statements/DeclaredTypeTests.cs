@@ -20,7 +20,7 @@ public abstract class DeclaredTypeTests(SqlCluster cluster)
     private readonly string _name = $"t{Guid.NewGuid():N}";
     private string _file = "";
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("DELETE FROM # USING '@' s WHERE #.version = s.version", "a; c; d")]
     [InlineData("DELETE FROM # WHERE version NOT IN (SELECT version FROM read_csv('@', delim = ','))", "b")]
     [InlineData("DELETE FROM # WHERE (version, n) IN (SELECT version, n FROM '@')", "a; c; d")]

@@ -77,7 +77,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     /// <summary>The subtotal begins at the last byte of the first MiB, or in the second half of the file.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData(262_142)]
     [InlineData(500_000)]
     public async Task Subtotal_InAnyPart_IsLeftOut(int above)
@@ -103,7 +103,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal("1.10,1.13; 1.10,1.13", await RowsAsync("SELECT version, amount FROM # WHERE id = 1"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("csv", "", "true", true)]
     [InlineData("csv", "", "id > 20000", true)]
     [InlineData("csv", "(HEADER false)", "id > 20000", true)]
@@ -122,7 +122,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
             await File.ReadAllBytesAsync($"{_input}.b.{format}", Token), await File.ReadAllBytesAsync($"{_input}.a.{format}", Token));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("true")]
     [InlineData("id > 20000")]
     public async Task Copy_ToParquet_HasTheRowsInOrder(string filter)

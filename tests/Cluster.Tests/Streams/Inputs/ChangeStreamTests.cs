@@ -43,7 +43,7 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
         Assert.Empty(await QueryAsync(Owned));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Replication_ThatPausesWhileItsTableIsIdle_LosesNoRow()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The test pauses a process that it finds in /proc.");

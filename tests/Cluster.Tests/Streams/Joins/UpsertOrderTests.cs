@@ -14,7 +14,7 @@ public sealed class UpsertOrderTests(StreamSilos silos, PostgresForStreams serve
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Row_WhoseJoinKeyChangesWithinAnEpoch_IsCurrentInEveryKeyedSink()
     {
         using var kafka = new MockKafka(("enriched", 2));

@@ -12,7 +12,7 @@ public sealed class LiveRowsTests(StreamSilos silos, PostgresForStreams server) 
 
     private EventStream<Order> Orders => Silos.Streams.From(new LiveRows<Order>("shop", "shop2.orders"));
 
-    [LongFact]
+    [LongestFact]
     public async Task JoinsGroupsAndKeyedTables_FollowRandomTransactions_AndANewBuild()
     {
         var shop = new ChangingShop(As("postgres"), seed: 2, queries: 0);

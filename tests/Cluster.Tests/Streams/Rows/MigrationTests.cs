@@ -48,7 +48,7 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
         Assert.Contains(status.Warnings, warning => warning.Contains("renamed from staff", StringComparison.Ordinal));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OtherMigrations_TakeANewSnapshot_WithoutAPerson()
     {
         (string Table, string Migration)[] cases =

@@ -96,7 +96,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
         $"{Both}, d AS (SELECT DISTINCT ON (user, paid) * FROM o ORDER BY ts, id) "
             + "SELECT concat(window_start, ' ', sum(id)) AS line FROM tumble(d, ts, INTERVAL 60 SECOND) GROUP BY window_start");
 
-    [LongFact]
+    [LongestFact]
     public async Task Keep_RemovesIdleGroupsAndJoinedEvents_AndAFollowedViewPassesThatOn()
     {
         const string Asks = "follow_pushed('asks', columns = {id: 'INT'})", Bids = "follow_pushed('bids', columns = {id: 'INT'})";

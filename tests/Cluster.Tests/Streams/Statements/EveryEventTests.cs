@@ -188,7 +188,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         await Sql.RunAsync("DROP STREAM watching");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task File_ThatIsJoinedThroughAView_IsFollowedBeforeAndAfterOtherSteps()
     {
         var (left, right) = (_folder.Write("l.log", "a\n"), _folder.Write("r.log", "a\nb\n"));
@@ -208,7 +208,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         await Assert.AllAsync(["STREAM sized", "STREAM paired", "VIEW sizes"], one => Sql.RunAsync($"DROP {one}"));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Table_JoinedWithRowsThatAreKept_IsFollowed()
     {
         var log = _folder.Write("1.log", "a\nbb\n");
@@ -277,7 +277,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         await Sql.RunAsync("DROP STREAM saved");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Rows_OfOneFileWithTheSameKey_LeaveTheLast()
     {
         var file = _folder.Write("a.csv", $"k,n\n{string.Concat(Enumerable.Range(0, 300_000).Select(n => $"{n % 100},{n}\n"))}");

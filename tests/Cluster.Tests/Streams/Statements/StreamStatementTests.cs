@@ -99,7 +99,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task File_JoinedAfterGrouping_CorrectsTheSinkWithoutAnEvent()
     {
         using var folder = new TemporaryFolder();

@@ -1,5 +1,6 @@
 using Cluster.Messaging.Hosting;
 using Cluster.Tests.Hosting;
+using Cluster.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -75,7 +76,8 @@ public sealed class DirectCallTests(DirectCallTests.Linked cluster) : IClassFixt
         Assert.Contains("Register the silo's incoming filters after AddCluster()", refusal.Message, StringComparison.Ordinal);
     }
 
-    private Task<T> RunAsync<T>(Func<Task<T>> call) => cluster.Client.Transactions.RunAsync(_ => call(), cancellationToken: Token);
+    private Task<T> RunAsync<T>(Func<Task<T>> call) =>
+        cluster.Client.Transactions.RunAsync(_ => call(), new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) }, Token);
 
     public sealed class Linked : IAsyncLifetime
     {
