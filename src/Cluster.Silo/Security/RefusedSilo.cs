@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using System.Text.RegularExpressions;
 using Cluster.Security;
 using Microsoft.Extensions.DependencyInjection;
@@ -64,6 +65,10 @@ internal sealed partial class RefusedSilo(
     {
         if (_isMember || tls.WasAccepted)
             return false;
+
+        // A silo that connects to this one refuses its certificate too. Orleans logs that without an address.
+        if (entry.Contains(nameof(AuthenticationException), StringComparison.Ordinal) && !Silo.IsMatch(entry))
+            return true;
 
         var self = local.SiloAddress.Endpoint.ToString();
         var others = Silo.Matches(entry).Select(match => match.Groups[1].Value).Where(silo => silo != self).ToList();
