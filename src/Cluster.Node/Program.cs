@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Node;
+using Microsoft.AspNetCore.Connections;
 using Orleans.Configuration;
 using Orleans.Dashboard;
 using Orleans.Runtime;
@@ -40,6 +41,13 @@ catch (Exception e)
     await Console.Out.WriteLineAsync("This silo was stopped before it had joined the cluster.");
     await LeaveAsync();
     return 0;
+}
+catch (IOException e) when (e.InnerException is AddressInUseException)
+{
+    // The HTTP server starts last, so the silo has already joined.
+    await LeaveAsync();
+    await Console.Error.WriteLineAsync($"{e.Message} Stop the program that uses it, or set ASPNETCORE_URLS to a free address.");
+    return 1;
 }
 catch (ClusterException e)
 {

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
@@ -98,6 +100,22 @@ public sealed class NodeTests
         node.Kill();
 
         Assert.Contains("silo-1 ended unexpectedly", Record.Exception(cluster.Verify)?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_WhoseHttpPortIsTaken_SaysSoAndEndsWith1()
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        await using var cluster = NodeCluster.Embedded().With("urls", $"http://{other.LocalEndpoint}");
+
+        var silo = cluster.Launch("silo-1");
+        silo.Exit.Allow("address already in use");
+        await Eventually.TrueAsync(() => Task.FromResult(silo.HasExited), () => $"the silo ends; it said:\n{silo.Log}");
+
+        Assert.Equal(1, silo.ExitCode);
+        Assert.Contains("set ASPNETCORE_URLS to a free address", silo.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("Unhandled exception", silo.Log, StringComparison.Ordinal);
     }
 
     [Fact]
