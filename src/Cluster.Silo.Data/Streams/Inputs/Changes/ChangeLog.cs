@@ -85,10 +85,12 @@ internal sealed class ChangeLog(ChangeSlot slot, HashSet<string>? columns, LogPo
     public async Task<IEnumerable<LoggedChange>?> PeekAsync(ulong until, CancellationToken cancellationToken)
     {
         var changes = _peeked.SelectMany(batch => batch.Changes);
-        while (_received < until && _peeked.Count < MaxPeeked && changes.Count() < MaxRows && changes.Sum(one => one.Size) < MaxText)
+        while (_received < until && HasRoom())
             _peeked.Enqueue(await NextAsync(cancellationToken));
 
         return _received < until ? null : changes;
+
+        bool HasRoom() => _peeked.Count < MaxPeeked && changes.Count() < MaxRows && changes.Sum(one => one.Size) < MaxText;
     }
 
     public async ValueTask DisposeAsync()

@@ -74,16 +74,31 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
     /// Filters before the join where that gives the same rows, so that fewer are kept. A <see cref="TimeFilter"/> has no watermark, so it
     /// stays after a join that a watermark frees. It also stays after one that waits, whose events cannot be retracted.
     /// </summary>
-    public override Relation Where(Condition condition) =>
-        condition.ReadsClock && (Waits || ExpiresAt is not [null, null]) ? base.Where(condition)
-        : Kind != "FULL" && Left.Covers(condition.Sql) ? With(Left.Where(condition), Right, Conditions)
-        : !IsInner || (IsRowWise && !FindsMatch(condition)) ? base.Where(condition)
-        : Right.Covers(condition.Sql) ? With(Left, Right.Where(condition), Conditions)
-        : condition.ReadsClock ? base.Where(condition)
-        : With(Left, Right, [.. Conditions, condition]);
+    public override Relation Where(Condition condition)
+    {
+        var staysBeforeTimeFilters = Waits || ExpiresAt is not [null, null];
+        if (condition.ReadsClock && staysBeforeTimeFilters)
+            return base.Where(condition);
+
+        if (Kind != "FULL" && Left.Covers(condition.Sql))
+            return With(Left.Where(condition), Right, Conditions);
+
+        var takesCondition = IsInner && (!IsRowWise || FindsMatch(condition));
+        if (!takesCondition)
+            return base.Where(condition);
+
+        if (Right.Covers(condition.Sql))
+            return With(Left, Right.Where(condition), Conditions);
+
+        return condition.ReadsClock ? base.Where(condition) : With(Left, Right, [.. Conditions, condition]);
+    }
 
     /// <summary>Whether a condition of WHERE says which row an event waits for, as it does after a comma.</summary>
-    private bool FindsMatch(Condition condition) => Waits && !Right.Covers(condition.Sql) && (condition.IsEquality || Conditions is []);
+    private bool FindsMatch(Condition condition)
+    {
+        var isJoinCondition = condition.IsEquality || Conditions is [];
+        return Waits && isJoinCondition && !Right.Covers(condition.Sql);
+    }
 
     /// <summary>A copy made by <c>with</c> would keep the old <see cref="Lags"/>.</summary>
     private JoinRelation With(Relation left, Relation right, Condition[] conditions) =>
