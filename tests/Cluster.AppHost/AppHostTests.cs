@@ -15,7 +15,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
     {
         var tour = (await running.Control.GetResourcesAsync(Cancelled)).Single(r => r.Name == "tour");
 
-        Assert.Equal((ResourceState.Exited, 0), (tour.State, tour.ExitCode));
+        Assert.True(tour is { State: ResourceState.Exited, ExitCode: 0 }, $"The tour is {tour.State}: {tour.Reason}");
         var text = new List<string>();
         await foreach (var line in running.Control.GetLogsAsync("tour", cancellationToken: Cancelled))
             text.Add(line.Text);

@@ -46,6 +46,10 @@ public sealed class EmbeddedCluster : IAsyncDisposable
             ["Orleans:Endpoints:AdvertisedIPAddress"] = "127.0.0.1",
             ["Orleans:Endpoints:SiloPort"] = $"{ports[0]}",
             ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
+
+            // On a busy machine, one of two silos could stop with its replicas, and leave the other without a majority.
+            ["Cluster:Registers:HandOverTimeout"] = "00:01:00",
+            ["ShutdownTimeoutSeconds"] = "90",
         }, .. settings ?? []], builder => builder.UseOrleans(silo =>
         {
             silo.AddCluster().WithSmallCaches();
