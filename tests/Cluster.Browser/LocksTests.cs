@@ -27,7 +27,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
             await user.DisposeAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Page_OfLocksHeldAndWaitedFor_ShowsThemAndBreaksOne()
     {
         await cluster.HealthyAsync();
@@ -148,7 +148,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Users_WithRoles_DoWhatTheirRolesAllow_AndAreNamedInTheAuditTrail()
     {
         const string viewers = "the-token-of-a-viewer";

@@ -73,7 +73,7 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
         Assert.Contains("5 items", show.Output.Split(Environment.NewLine));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Controls_AreShownToTheRolesThatTheApiAccepts()
     {
         await cluster.HealthyAsync();

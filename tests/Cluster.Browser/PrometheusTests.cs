@@ -35,7 +35,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Prometheus_WithOurSettings_HasDataForEveryAlertAndPanel_AndFiresForACopyAndASchedule()
     {
         const string Token = "the-token-of-prometheus";

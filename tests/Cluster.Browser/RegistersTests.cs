@@ -190,7 +190,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         Assert.Contains("no silo silo-9", await DetailAsync(noDrill, HttpStatusCode.Conflict), StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Page_OfRegisters_ShowsTheirReplicasAndWhatEachLevelCosts()
     {
         await cluster.HealthyAsync();

@@ -70,7 +70,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await cluster.HealthyAsync(silos: 3);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_Killed_ShowsInABannerThatHealsByItself()
     {
         await cluster.HealthyAsync();

@@ -56,7 +56,7 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task BadEvents_AreShownAsText_AndSkippedFromThePageAndOverHttp()
     {
         await cluster.HealthyAsync();

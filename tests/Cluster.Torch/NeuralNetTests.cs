@@ -85,7 +85,7 @@ public sealed class NeuralNetTests : IDisposable
             IsNear);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("images")]
     [InlineData("residual")]
     public async Task Model_OfAnyNumberOfSilos_HasTheSameBits(string network)

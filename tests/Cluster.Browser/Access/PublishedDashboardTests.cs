@@ -7,7 +7,7 @@ public sealed class PublishedDashboardTests
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Request_WithAForwardedHeaderOrAnotherHost_IsNeverLocal()
     {
         await using var dashboard = new LoneDashboard();

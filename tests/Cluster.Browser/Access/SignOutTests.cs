@@ -8,7 +8,7 @@ public sealed class SignOutTests(RunningCluster cluster)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task SignOut_AtOneReplica_EndsTheSessionAndItsOpenRequestsAtAnother()
     {
         await cluster.HealthyAsync();

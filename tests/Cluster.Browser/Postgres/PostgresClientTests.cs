@@ -23,7 +23,7 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
     [LongestFact]
     public async Task Psycopg2_GetsTheRowsOfTheCli_AndPassesItsChecks() => Assert.Equal(postgres.Rows, await CheckAsync("psycopg2"));
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("errors")]
     [InlineData("settings")]
     [InlineData("writes")]

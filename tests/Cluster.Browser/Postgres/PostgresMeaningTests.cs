@@ -10,7 +10,7 @@ namespace Cluster.Browser;
 [Collection(ClusterCollection.Name)]
 public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) : IClassFixture<PostgresMeaningTests.Servers>
 {
-    [LongTheory]
+    [LongestTheory]
     [InlineData("everyday")]
     [InlineData("analyses")]
     [InlineData("classes")]
@@ -65,7 +65,7 @@ public sealed class PostgresMeaningTests(PostgresMeaningTests.Servers servers) :
         Assert.Equal(outputs[1], outputs[0]);
     }
 
-    [LongFact]
+    [LongestFact]
     public void LinqQueries_ThroughEfCore_HaveEqualResults()
     {
         var (ids, cities, text, since, days) = (new[] { 1, 2 }, new List<string?> { "Oslo" }, "a_b", new DateOnly(2026, 1, 2), 1.0);

@@ -19,7 +19,7 @@ public sealed class PostgresToolTests(RunningCluster cluster, PostgresMeaningTes
     [LongestFact]
     public Task RandomTransactions_HaveEqualResults() => CheckAsync("random_transactions");
 
-    [LongFact]
+    [LongestFact]
     public Task Transaction_BesideOtherSessions_LosesNothing_AndLeavesNothing() => CheckAsync("isolation");
 
     [LongFact]

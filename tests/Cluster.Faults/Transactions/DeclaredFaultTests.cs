@@ -25,7 +25,7 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task SilosKilledAtRandom_EachIsCarriedOutOnce_AndHistoriesAreStrictlySerializable()
     {
         var cluster = await silos.StandAsync();

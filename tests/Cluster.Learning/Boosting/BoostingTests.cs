@@ -14,7 +14,7 @@ public sealed class BoostingTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(GoldenCases))]
     public async Task Predictions_AreThoseOfScikitLearn(string table, string variant)
     {

@@ -167,7 +167,7 @@ public sealed class LinearClassifierTests
             pair => Assert.Equal(pair.First, pair.Second, 1e-3));
     }
 
-    [LongFact]
+    [LongestFact]
     public void LogisticRegression_AnyPartitioning_GivesTheSameBits() =>
         // The hashes must be the same with AVX-512, with AVX2 and with neither.
         Assert.Equal(

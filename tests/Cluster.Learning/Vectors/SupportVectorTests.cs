@@ -58,7 +58,7 @@ public sealed class SupportVectorTests
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public void SVC_AnyPartitioning_GivesTheSameBits()
     {
         // The hashes must be the same with AVX-512, with AVX2 and with neither.

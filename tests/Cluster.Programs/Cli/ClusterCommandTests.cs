@@ -145,7 +145,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         await NothingIsLeftAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task AppHost_StartedByDotnetRun_IsFoundFromTheFolderItWasStartedIn()
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;

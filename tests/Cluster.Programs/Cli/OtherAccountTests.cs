@@ -6,7 +6,7 @@ namespace Cluster.Programs.Cli;
 /// <summary>A cluster from <c>cluster up</c> with default settings, used by its owner and by the account <c>nobody</c>.</summary>
 public sealed class OtherAccountTests
 {
-    [LongFact]
+    [LongestFact]
     [SupportedOSPlatform("linux")]
     public async Task LocalCluster_AdmitsItsOwner_AndNoOtherAccount()
     {

@@ -14,7 +14,7 @@ public sealed class ServerFaultTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(AppHostProcess.Terminate)]
     [InlineData(AppHostProcess.Kill)]
     public async Task Restart_OverTheSameData_FindsWhatWasWritten(int signal)

@@ -64,7 +64,7 @@ public sealed class ReleasedProgramTests
         await RunAsync(silos, release);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("0.3.0", "the files of all tables and stores")]
     [InlineData("0.4.0", "the files of the store main")]
     [InlineData("0.5.0", "the files of the store main")]

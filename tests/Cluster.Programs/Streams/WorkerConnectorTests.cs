@@ -11,7 +11,7 @@ public sealed class WorkerConnectorTests
 {
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [LongFact(Timeout = 400_000)]
+    [LongestFact(Timeout = 400_000)]
     public async Task Sale_PassesThroughDatabasesTablesAModelRegistersAndViews()
     {
         await using var server = await PostgresServer.TryStartAsync("wal_level=logical");

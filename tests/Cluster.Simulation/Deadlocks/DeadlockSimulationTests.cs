@@ -8,7 +8,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     private const int UsualSeeds = 100;
     private const int SeedsUntilFound = 2_000;
 
-    [LongFact]
+    [LongestFact]
     public void Deadlocks_AreFoundWithinASecond_AndOnlyDeadlockedWaitersAreRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, new DeadlockScenario()));
@@ -19,7 +19,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
             summary.ToString());
     }
 
-    [LongFact]
+    [LongestFact]
     public void Deadlocks_WithMessagesThatAreLate_OnlyDeadlockedWaitersAreRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, DeadlockScenario.Late));
@@ -28,7 +28,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
         Assert.True(summary["victims over items"] > 0, summary.ToString());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("LooksOnce", true, "in no circle")]
     [InlineData("AsksNoClient", true, "in no circle", 454)]
     [InlineData("AsksNoCoordinator", true, "in no circle")]

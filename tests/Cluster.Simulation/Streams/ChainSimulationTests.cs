@@ -13,7 +13,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
     private const long Size = 4 * Second;
     private const long Noon = 63_850_000_000 * Second;
 
-    [LongFact]
+    [LongestFact]
     public void Chain_OfRandomOperators_EqualsLinq() => output.WriteLine(Seeds.Run(20, Run, oneIn: 10).ToString());
 
     private static SeedSummary Run(World world)

@@ -15,7 +15,7 @@ public sealed class GroupSimulationTests(ITestOutputHelper output)
         Assert.True(summary["deaths"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(nameof(StreamRules.RefillsTops), "^top of equal rows")]
     [InlineData(nameof(StreamRules.StoresRemovedPairs), "^top shops,")]
     [InlineData(nameof(StreamRules.ExpiresBetweenEvents), "^expiring counts,")]

@@ -7,7 +7,7 @@ public sealed class OrderSimulationTests
 {
     public static TheoryData<string> Operators => [.. OrderScenario.Operators];
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Operators))]
     public void RandomChain_OnThreeSilos_EqualsOneSiloAndTheSourceTable(string last) =>
         Assert.True(Seeds.Run(1, world => new OrderScenario(world, last).Run(), oneIn: 10)["results"] > 0);

@@ -20,7 +20,7 @@ public sealed class CultureTests
     public void Libraries_InterpolateWithTheInvariantCulture() => Assert.Empty(CallersOf(called =>
         called is { Name: "ToStringAndClear", DeclaringType.Scope: AssemblyNameReference }, except: "System.Runtime.CompilerServices"));
 
-    [LongFact]
+    [LongestFact]
     public void Libraries_OrderStringsWithAComparer() => Assert.Empty(CallersOf(called =>
         called is GenericInstanceMethod ordering && Orderings.Contains(ordering.Name) && IsOrHasString(ordering.GenericArguments[^1])
         && !ordering.Parameters[^1].ParameterType.Name.Contains("Compar", StringComparison.Ordinal)));

@@ -21,7 +21,7 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public Task Backup_OfABankUnderLoad_RestoresItsTotal_AndItsSagasEnd() => RunAsync(backups: 2);
 
     [LongestFact]

@@ -27,7 +27,7 @@ public sealed class DamagedBackupTests : IAsyncDisposable
             await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Schedule_RepairsACopy_OutlivesABrokenTable_AndKeepsTheLastBackupThatHasIt()
     {
         await StartAsync(new()
@@ -59,7 +59,7 @@ public sealed class DamagedBackupTests : IAsyncDisposable
         Assert.Equal((21, 41), (await SumAsync("saved1"), await SumAsync("saved2")));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Restore_WithADamagedTable_NamesIt_AndOnRequestRestoresTheRest()
     {
         await StartAsync([]);
@@ -81,7 +81,7 @@ public sealed class DamagedBackupTests : IAsyncDisposable
         await Assert.ThrowsAsync<SqlFailedException>(() => SumAsync("t1"));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task RandomDamage_EachTableIsRestoredWhole_OrIsNamedByTheCheck()
     {
         await StartAsync([]);

@@ -15,7 +15,7 @@ public sealed class RestoreTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task Restore_OverLaterWrites_BringsAllKindsBack_UnderVersionsAboveAllEarlierOnes()
     {
         await using var cluster = await RestartingCluster.StartAsync(1);

@@ -26,7 +26,7 @@ public sealed class StoredBackupTests : IDisposable
         ["Cluster:Sql:Worker"] = QueryFiles.Worker,
     };
 
-    [LongFact]
+    [LongestFact]
     public async Task Table_WithDeletionVectors_IsRestoredInEachVersion()
     {
         await using var cluster = await RestartingCluster.StartAsync(1, Settings);
@@ -48,7 +48,7 @@ public sealed class StoredBackupTests : IDisposable
         Assert.Equal([0, 2, 3], await cluster.Client.Sql.QueryAsync<long>($"FROM marked AT (VERSION => 2) ORDER BY n", Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Tables_AreCopiedOnce_Verified_AndRestoredBesideTheirLaterVersions()
     {
         await using var cluster = await RestartingCluster.StartAsync(1, Settings);
@@ -90,7 +90,7 @@ public sealed class StoredBackupTests : IDisposable
             Assert.Contains(cause, (await Assert.ThrowsAsync<ClusterException>(() => call)).Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Schedule_OutlivesItsSilo_AndDeletesOnlyItsOwnOldBackupsAndCopies()
     {
         var foreign = _vault.File("20200101T000000Z-00000001.backup");

@@ -19,7 +19,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Commands_RefuseWhatWouldLoseData_AndRestoreWaitsForTheRestart()
     {
         using var store = new TemporaryFolder();

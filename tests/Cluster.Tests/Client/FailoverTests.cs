@@ -45,12 +45,12 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(1, await grain.CountAsync());
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task IdempotentCall_ThatIsSlow_IsAnsweredThoughEarlierAttemptsStillRun() =>
         // If each retry abandoned the previous attempt, no two attempts would be pending at once.
         Assert.Equal(4, await NewGrain.MeetAsync(calls: 4));
 
-    [LongFact]
+    [LongestFact]
     public async Task IdempotentCall_ThatNothingAnswers_EndsWithItsOutcomeUnknown()
     {
         var grain = NewGrain;
@@ -99,7 +99,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Contains("00:00:00.5", failure.Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Call_WithNoSiloLeft_EndsAsUnreachable()
     {
         var grain = NewGrain;
@@ -113,7 +113,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await Assert.ThrowsAsync<ClusterUnreachableException>(grain.CountAsync);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Call_AfterTheOnlySiloCameBackElsewhere_IsAnswered()
     {
         var grain = NewGrain;

@@ -47,7 +47,7 @@ public sealed class OverloadTests : IAsyncDisposable
         Assert.DoesNotContain((await registers.ReadManyAsync<int>(refused, cancellationToken: Token)).Values, read => read.Exists);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Transactions_ThatWaitForEachOtherInTheirCode_AllStart()
     {
         const int Count = 1500;

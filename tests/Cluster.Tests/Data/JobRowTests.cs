@@ -69,7 +69,7 @@ public sealed class JobRowTests : IAsyncLifetime
         Assert.Equal(2, (await _data.Get("042").WaitAsync(cancellationToken: Ended)).Total);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task JobsOfFormat1_ThatAreForgotten_LeaveNoRows()
     {
         await CountAsync("42", "one");

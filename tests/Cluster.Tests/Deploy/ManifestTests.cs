@@ -20,7 +20,7 @@ public sealed class ManifestTests
             .Select(file => Path.GetRelativePath(Folder, file)),
     ];
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Files))]
     public void Manifest_HasKnownFieldsOnly(string file) => Assert.NotEmpty(Load(File.ReadAllText(Path.Combine(Folder, file))));
 

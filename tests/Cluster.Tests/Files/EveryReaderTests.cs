@@ -95,7 +95,7 @@ public sealed class EveryReaderTests(StoreSilos silos)
             Assert.Contains($"Line 1 of {path} is not utf-8 text", await ErrorAsync("options", path));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("*/?.csv", "4 8")]
     [InlineData("**/[ab].csv", "1 2 4")]
     [InlineData("[0-9a-f].csv", "1 2")]

@@ -42,7 +42,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         return Task.WhenAll(cases.Select(path => AssertUnreadableAsync(silos.Limited, silos.In(path.Name), path.Reason)));
     }
 
-    [LongFact]
+    [LongestFact]
     public Task Read_OfTheSilosOwnFiles_IsRefusedWithNothingSet()
     {
         string[] cases =
@@ -60,7 +60,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         return Task.WhenAll(cases.Select(name => AssertUnreadableAsync(silos.Unlimited, silos.In(name), Own)));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true, "open/*.csv", 2)]
     [InlineData(true, "open/sub", 1)]
     [InlineData(true, "open/data/own.csv", 1)]
@@ -77,7 +77,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Equal([rows], await cluster.Sql.QueryAsync<long>(SqlQuery.FromText($"SELECT count(*) FROM '{path}'"), Token));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("FROM read_text('.clu' || 'ster/x.csv')")]
     [InlineData("FROM read_blob(['a.csv', 'own/x.csv'])")]
     [InlineData("FROM read_text('own/../.cluster/x.csv')")]

@@ -32,7 +32,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("10||9|100", "id,v\n1,10\n2,-\n3,9\n4,100\n")]
     [InlineData("1.5||||||", "id,v\n1,1.5\n2,#DIV/0!\n3,?\n4,\\N\n5,n/a\n6,null\n7,#N/A\n")]
     [InlineData("0.12|0.075|0", "id,v\n1,12%\n2,7.5%\n3,0\n")]

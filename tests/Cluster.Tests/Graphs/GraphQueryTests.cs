@@ -111,7 +111,7 @@ public sealed class GraphQueryTests(GraphCluster cluster)
         Assert.Equal([KeyValuePair.Create("b", 0.875)], await query.TopAsync(1, Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Pregel_ThatReadsAStaticField_GetsTheProgramsValue()
     {
         await using var graph = await cluster.ReadAsync("from,to\na,b\nc,b");

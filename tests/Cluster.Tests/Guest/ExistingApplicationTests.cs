@@ -32,7 +32,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task AddCluster_BesideUseOrleansOrUseOrleansClient_UsesTheirClustering()
     {
         ClusterClient[] clients = [await StartSiloAsync(), await StartClientAsync(isFirst: true), await StartClientAsync(isFirst: false)];

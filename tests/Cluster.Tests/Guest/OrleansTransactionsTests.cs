@@ -42,7 +42,7 @@ public sealed class OrleansTransactionsTests : IAsyncLifetime
         Assert.Equal((1, 7, 3), (attempts, await from.ReadAsync(), await to.ReadAsync()));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OursInsideTheirs_Fails_UnlessTheirsIsSuppressed()
     {
         var (stock, register) = (Stock("own"), _cluster.Client.Registers.Get<int>("own"));

@@ -14,7 +14,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Service_RunsInOneHost_AndMovesWithAHigherTerm_WhenTheLeadIsLostOrGivenUp()
     {
         await _cluster.StartSiloAsync("silo-1");

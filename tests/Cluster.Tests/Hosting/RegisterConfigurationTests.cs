@@ -17,7 +17,7 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Options_FollowTheRegisters_ThroughABadValueAndAnOutage()
     {
         var silo = await _cluster.StartSiloAsync("silo-1");
@@ -54,7 +54,7 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
         await Eventually.TrueAsync(() => shop.CurrentValue.Discount == 0.5, "changes arrive again");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ConnectedClient_GivesTheValuesAtOnce_AndLaterChanges()
     {
         await _cluster.StartSiloAsync("silo-1");
@@ -84,7 +84,7 @@ public sealed class RegisterConfigurationTests : IAsyncDisposable
         void AssertGood() => Assert.Equal(("Ada's", 0), (shop.CurrentValue.Name, shop.CurrentValue.Stock));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task BadValues_AreHeldBack_WhileOtherChangesArrive()
     {
         await _cluster.StartSiloAsync("silo-1");

@@ -29,7 +29,7 @@ public sealed class ControlServerTests
         Assert.Contains("apphost.json", await DetailOfAsync(answer), StringComparison.Ordinal);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("POST", "silo-9/restart", null, 404, "There is no resource 'silo-9'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("GET", "silo-9/logs", null, 404, "There is no resource 'silo-9'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("GET", "silo/logs?tail=-1", null, 400, "tail cannot be -1. Use 0 to 2000; the log file has all lines.")]
@@ -96,7 +96,7 @@ public sealed class ControlServerTests
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Logs_OfAGroup_AreFollowedAcrossReplicas()
     {
         await using var running = await RunningEngine.StartAsync("--silos", "2");

@@ -163,7 +163,7 @@ public sealed class LocalEngineTests
             Assert.Contains(running.Engine.Logs.Tail(n => n == gone, 100), l => l.Text == "ended in order");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Health_OfASilo_IsShownWithItsReason()
     {
         await using var running = await RunningEngine.StartAsync();

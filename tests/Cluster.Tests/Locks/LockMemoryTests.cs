@@ -16,7 +16,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
     private long _operations;
     private long _claims;
 
-    [LongFact]
+    [LongestFact]
     public void HeldLock_TakesAtMostAKilobyte()
     {
         const int Locks = 100_000;

@@ -16,7 +16,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task ShardHandedOver_HolderKeepsItsLock_WaitersTheirOrder_WithoutWaitingForALease()
     {
         var (holder, first, second) = (_cluster.NewClient(), _cluster.NewClient(), _cluster.NewClient());
@@ -42,7 +42,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     /// <summary>These silos have no registers, so only the client knows which epoch the shard had reached.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task GrainStorageLost_RunningClient_GetsTheLockWithAHigherToken()
     {
         var client = _cluster.NewClient();
@@ -69,7 +69,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertHeldAsync(held, other);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloKilled_LocksOnIt_AreReclaimedByTheirHolders()
     {
         var (holder, other) = (_cluster.NewClient(), _cluster.NewClient());
@@ -81,7 +81,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertHeldAsync(held, other);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task StorageAway_ForLongerThanTheAuthority_NothingIsGranted_AndAfterwardsAllGoesOn()
     {
         var (holder, other) = (_cluster.NewClient(), _cluster.NewClient());
@@ -124,7 +124,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await stop.CancelAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloThatAnswersLate_ForAWhile_IsSpokenToAfterwards()
     {
         // A response that arrives after its request timed out must not switch the session to a route that no longer sends.
@@ -135,7 +135,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
             await (await client.AcquireAsync($"late/{i}", Token).AsTask().WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ClientThatKnowsNoGrainsForAWhile_GoesOnAfterwards()
     {
         // A client that has lost all its silos cannot resolve grains. Rerouting a message must not crash the process then.

@@ -22,7 +22,7 @@ public sealed class LockQueueModelTests
         CancelUpgrade,
     }
 
-    [LongFact]
+    [LongestFact]
     public void Queue_OfALock_DoesAsTheModel() =>
         Steps.Array[1, 60].Sample(steps => Play(steps, isSemaphore: false), iter: SampleSize.Of(5_000), threads: 1);
 

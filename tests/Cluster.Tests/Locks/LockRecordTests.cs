@@ -74,7 +74,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         Assert.True(held.IsHeld);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Lease_WhenNoSiloCanBeReached_FailsAsNotSent()
     {
         var silo = await StartAsync("silo-1");
@@ -88,7 +88,7 @@ public sealed class LockRecordTests : IAsyncDisposable
             failure => failure is ClusterUnreachableException);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloWhoseNameOrleansDrew_StartedAgainUnderAnother_GrantsLocks()
     {
         var silo = await StartAsync("Silo_0a1b2");
@@ -99,7 +99,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         Assert.True(await TokenAsync(LocalClient(await StartAsync("Silo_3c4d5"))) > before);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TwoSilos_WithRecordsInRegisters_WarnThatACrashStopsLocks()
     {
         var silos = await Task.WhenAll(StartAsync("silo-1"), StartAsync("silo-2"));

@@ -10,7 +10,7 @@ public sealed class ErasedValueTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task ErasedValue_AfterTrainings_IsInNoFileOfTheCluster_AndOtherCopiesStayForADay()
     {
         await using var aging = await AgingCluster.StartAsync(1);

@@ -11,7 +11,7 @@ public sealed class FinishedSagaTests(ITestOutputHelper output)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task FinishedSaga_LeavesMemory_ButKeepsItsStateAndHistory_ThroughARestore_UntilItExpires()
     {
         const int Count = 40;

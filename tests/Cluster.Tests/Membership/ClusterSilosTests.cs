@@ -60,7 +60,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         Assert.Null(gone.MemoryBytes);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SiloWatch_WhenASiloLeaves_ReportsItOnceByName()
     {
         var staying = await _cluster.StartSiloAsync("silo-1");

@@ -9,7 +9,7 @@ namespace Cluster.Tests.Membership;
 
 public sealed class EvictionGuardTests
 {
-    [LongFact]
+    [LongestFact]
     public async Task Silo_ThatAnswers_GetsNoVote_ButIsEvictedWhenAProgramOrdersIt()
     {
         await using var cluster = new EmbeddedCluster();

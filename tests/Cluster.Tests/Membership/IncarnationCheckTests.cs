@@ -22,7 +22,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Connection_ThatReachesTheSuccessor_IsRefused()
     {
         var (former, successor) = await StartSuccessorAsync();

@@ -14,7 +14,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_ThatIsActive_IsHealthy()
     {
         var silo = await _cluster.StartSiloAsync("silo-1");
@@ -91,7 +91,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
         Assert.Contains("has no row for this silo", report.Entries["membership-store"].Description, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_WithNoGrainStorage_RefusesToStartAndSaysWhatToSet()
     {
         var ports = FreePorts.Take(2);

@@ -45,7 +45,7 @@ public sealed class ProtocolTests : IAsyncLifetime
         await LoggedAsync($"speaks protocol {Later}. This silo runs Cluster");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task PlainOrleansClient_OfASiloWithTheApplicationsGrains_CallsOtherGrains_ButNoneOfClusters()
     {
         var host = await _cluster.StartHostAsync(builder => builder.UseOrleansClient());
@@ -61,7 +61,7 @@ public sealed class ProtocolTests : IAsyncLifetime
         Assert.True(await (await _cluster.StartClientAsync()).Locks.CountDownLatch("plain").TrySetCountAsync(5, Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_WithAnotherNumber_FailsToStart_AndLeavesTheStorageFormat()
     {
         var database = _silo.Services.GetServices<GrainDatabase>().Single();
@@ -77,7 +77,7 @@ public sealed class ProtocolTests : IAsyncLifetime
     }
 
     /// <summary>The peer sends this silo's own preamble back, cut to the fields that Orleans writes.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task Silo_WithoutANumber_LosesItsConnection()
     {
         await using var open = new EmbeddedCluster();

@@ -78,7 +78,7 @@ public sealed class LockRecordMigrationTests
         Assert.Equal((1 + LockShardRecord.LossMargin, RecordRole.Live), (restored.Epoch, restored.Role));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Lease_InARowOfTheOldForm_StaysHeld_AndTheNextTokenIsHigher(bool keepsInRegisters)

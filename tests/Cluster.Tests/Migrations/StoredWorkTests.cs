@@ -75,7 +75,7 @@ public sealed class StoredWorkTests : IAsyncLifetime
         await ContinuesAsync();
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("sorted", ".csv", "Value\n'=c\n'=b\nb a\n")]
     [InlineData("counted", ".json", "\"[=b, 1]\"\n\"[=c, 1]\"\n\"[a, 1]\"\n\"[b, 1]\"\n")]
     public async Task Pipelines_FinishedOrInterrupted_AreListed_AndRunAgain(string name, string ending, string expected)

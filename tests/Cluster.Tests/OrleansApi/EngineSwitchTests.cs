@@ -25,7 +25,7 @@ public sealed class EngineSwitchTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task States_GoToClusterAndBack_AndAgain()
     {
         await StartOrleansAsync();
@@ -48,7 +48,7 @@ public sealed class EngineSwitchTests : IAsyncDisposable
         await AssertCoinsAsync(51, 129);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true, 70, 130)]
     [InlineData(false, 100, 100)]
     public async Task PreparedTransaction_InTheOldStorage_FollowsItsManager(bool managerCommits, int ada, int bob)

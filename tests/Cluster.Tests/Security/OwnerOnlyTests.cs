@@ -38,7 +38,7 @@ public sealed class OwnerOnlyTests : IDisposable
         Assert.Equal(staysOpen ? ["data/lock", "data/notes"] : [], await OtherAccount.FindReadableAsync(_folder.Path));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_InAFolderOfTheUser_KeepsItsDataAndBackupsPrivate_AndTheModesOfFiles()
     {
         OtherAccount.SkipUnlessRoot();

@@ -59,7 +59,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         await WorkAsync(await _cluster.StartClientAsync(settings: second is null ? null : _certificates.Issue("billing")));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("no certificate", "it presented no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
@@ -76,7 +76,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
             reason);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("no certificate", "it presented no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
@@ -101,7 +101,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.True(await IsAcceptedAsync(silo.SiloPort, certificate));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Client_OfAnotherIssuer_ReportsWhoseCertificateWasRefused()
     {
         await StartSiloAsync();
@@ -113,7 +113,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.Contains("CN=billing, issued by CN=Cluster issuer", failure, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Client_ThatTrustsAnotherIssuer_ReportsWhoseCertificateItRefused()
     {
         await StartSiloAsync();
@@ -126,7 +126,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.Contains("its issuer is not in Cluster:Tls:TrustedIssuers", failure, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Client_WithoutTls_GetsAnErrorNamingTheSetting()
     {
         await StartSiloAsync();

@@ -15,7 +15,7 @@ public sealed class NewBuildTests(StreamSilos cluster)
 {
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public Task ViewRows_UnderTheNextBuild_AreCarriedOverOrRefused() => Task.WhenAll(
         TypeChanges.All.Values.Select((change, number) => (Task)change.Run(this, nameof(UpgradeViewAsync), $"retyped{number}")!));
 
@@ -25,7 +25,7 @@ public sealed class NewBuildTests(StreamSilos cluster)
         TypeChanges.All.Values.Where(change => change.Carried is null).Select((change, number) =>
             (Task)change.For(StoredAs.PushedEvent).Run(this, nameof(UpgradeEventAsync), $"waiting{number}")!));
 
-    [LongFact]
+    [LongestFact]
     public async Task Groups_ThatVersion03Stored_KeepTheirEnumNames()
     {
         var stream = await Phases<Phase>("phases").StartAsync("phases", Ended);

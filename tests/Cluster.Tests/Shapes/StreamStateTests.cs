@@ -41,7 +41,7 @@ public sealed class StreamStateTests
             run.Add(3));
     }
 
-    [LongFact]
+    [LongestFact]
     public void Struct_WithANewMember_IsCarriedOverAsAStateButNotAsAKey()
     {
         Upgrade<Tally, WeighedTally>(new(new Tally(2), typeof(WeighedTally), new WeighedTally(5, 2), null), "state");

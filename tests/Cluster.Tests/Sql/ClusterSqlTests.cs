@@ -137,7 +137,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
         Assert.Equal([1], await Sql.QueryAsync<int>($"SELECT 1", Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Result_LargerThanAMessage_ComesInPieces()
     {
         var table = await Sql.QueryAsync(

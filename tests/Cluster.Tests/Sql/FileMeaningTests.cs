@@ -21,7 +21,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("id,v\n1,10\n2,-\n3,9\n4,100\n", "max(v)", "100")]
     [InlineData("v,n\n89490200001234567891,1\n89490200001234567892,2\n", "max(v)", "89490200001234567892")]
     [InlineData("id,v\n1,\"1,2\"\n2,\"3,4\"\n3,\"10,12\"\n", "list(v ORDER BY id)", "['1,2', '3,4', '10,12']")]
@@ -172,7 +172,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await RowsAsync($"FROM '{name}' ORDER BY 1;"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("7")]
     [InlineData("$7")]
     public async Task Files_WithColumnsInAnotherOrder_AreOneTable_WithPartitionsAndNames(string amount)

@@ -27,7 +27,7 @@ public sealed class QueryWorkersTests : IDisposable
         _folder.Dispose();
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT *\nFORM x", "syntax error at or near \"x\"", "LINE 2: FORM x\n             ^")]
     [InlineData("SELECT cty FROM (SELECT 1 AS city)", "\"cty\" not found", "LINE 1: SELECT cty FROM")]
     [InlineData("SELECT t.cty FROM 'bad.csv' t", "Table \"t\" does not have a column named \"cty\"", "LINE 1: SELECT t.cty FROM")]
@@ -74,7 +74,7 @@ public sealed class QueryWorkersTests : IDisposable
     }
 
     // If one of these statements did run, it would touch only this test's folder.
-    [LongTheory]
+    [LongestTheory]
     [InlineData("COPY (SELECT 1) TO 'written.csv'")]
     [InlineData("EXPLAIN ANALYZE COPY (SELECT 1) TO 'written.csv'")]
     [InlineData("ATTACH 'written.db'")]
@@ -93,7 +93,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("VALUES (1), (2)", 2)]
     [InlineData("FROM range(3)", 3)]
     [InlineData("DESCRIBE SELECT 1 AS a, 2 AS b", 2)]
@@ -152,7 +152,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("Cluster:Sql:MaxResultBytes", (await AskAsync(small, "FROM range(1000000)")).Error, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TextFile_CopiedWhenTheCacheIsFull_EvictsTheOlderCopy()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Files are copied only on Linux.");
@@ -170,7 +170,7 @@ public sealed class QueryWorkersTests : IDisposable
                 && plan.Contains("PARQUET", StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TextFile_ThatIsReadAgain_IsCopied_AndNeverReadInAnOldVersion()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell whether a file has certainly not changed.");
@@ -205,7 +205,7 @@ public sealed class QueryWorkersTests : IDisposable
     }
 
     /// <summary>By default, silos exchange rows only when that is faster than reading them.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "each part aggregates")]
     [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "keeps the rows of its keys")]
     [InlineData("SELECT rank() OVER (PARTITION BY carrier ORDER BY id) FROM 'trips'", "keeps the rows of its keys")]

@@ -10,7 +10,7 @@ public sealed class SiloDeathTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Query_WhoseSiloDies_IsAnsweredByAnother()
     {
         await using var cluster = new SqlCluster { LosesASilo = true };

@@ -82,7 +82,7 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         Assert.Contains("42", output.ToString(), StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Stream_IsCreatedReadAndDropped()
     {
         await using var silos = new EmbeddedCluster();

@@ -162,7 +162,7 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
         Assert.Equal(FileStoreError.NotFound, failure.Error);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Steps))]
     public async Task Transfer_WhoseSiloDiesBeforeItResponds_ContinuesOnAnother(string method)
     {
@@ -184,7 +184,7 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Changes))]
     public async Task Change_WhoseSiloDiesBeforeItResponds_HasAnUnknownOutcome_AndKeepsALaterWrite(string method)
     {

@@ -11,7 +11,7 @@ public sealed class FullStoreTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task FullStore_IsNamed_AsksForARetry_AndIsFreedByAVacuum_EvenAfterARestart()
     {
         using var folder = new TemporaryFolder();

@@ -13,7 +13,7 @@ public sealed class KafkaTests(StreamSilos cluster)
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Topic_IsReadOnceThroughAStop_AndPastAMessageThatDoesNotFit()
     {
         using var kafka = new MockKafka(("sales", 2), ("shops", 2));
@@ -46,7 +46,7 @@ public sealed class KafkaTests(StreamSilos cluster)
                 .And(shops.Select(shop => new Takings(shop, 1)).To(new KafkaOutput<Takings>("kafka", "shops", Key: "shop")));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Topic_RecreatedAndRefilledDuringAStop_IsAGap_AndIsReadWholeAfterOneSkip()
     {
         using var kafka = new MockKafka(("numbers", 2));

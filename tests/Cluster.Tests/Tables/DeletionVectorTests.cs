@@ -70,7 +70,7 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
         Assert.Equal(expected.Values, others.Deserialize<string[]>());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Deltalake_CannotVacuumCompactOrDelete_ButStillReads(bool isOfEarlierRelease)

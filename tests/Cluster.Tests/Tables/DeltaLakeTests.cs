@@ -28,7 +28,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         new(long.MaxValue, "😀", Ratio: float.PositiveInfinity, Real: 2),
     ];
 
-    [LongFact]
+    [LongestFact]
     public async Task OurTable_EveryTypeAndVersion_IsReadByOthers()
     {
         await Python.SkipWithoutAsync("deltalake");
@@ -46,7 +46,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await RefereeAsync(silos, "check", versions.Index().TakeLast(1).ToDictionary());
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SharedTable_InAFolder_HasEveryRacingCommitOnce()
     {
         await Python.SkipWithoutAsync("deltalake");
@@ -64,7 +64,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await RaceAsync(remote);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TheirTable_EveryVersionAndACheckpointInParts_HasTheirRows()
     {
         await Python.SkipWithoutAsync("deltalake");

@@ -37,7 +37,7 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
         Assert.Equal("[1, 3, 4]", $"{await DeltaLakeTests.RunRefereeAsync(silos, Name, "ids")}");
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task DeletedValue_OfAPartition_IsInNoFile_AndOtherReadersGoOn(bool isAtOnce)

@@ -42,7 +42,7 @@ public sealed class ReaderFeatureTests(TableSilos silos) : TableTest
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task DeletionVector_BelongsToItsVersion_AndIsChecked()
     {
         var counts = (await CreateAsync("deletion_vectors")).Select(summary => JsonSerializer.Deserialize<long>(summary.Split(' ')[0]));

@@ -30,7 +30,7 @@ public sealed class LocalClusterTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => first.ConnectAsync(Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Cluster_RunsTheTestsGrainsSagasLambdasQueriesAndLocks()
     {
         using var folder = new TemporaryFolder();
@@ -70,7 +70,7 @@ public sealed class LocalClusterTests
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OnlySilo_KilledAndStartedAgain_HasItsData()
     {
         await using var cluster = await LocalCluster.StartAsync(null, Token);
@@ -105,7 +105,7 @@ public sealed class LocalClusterTests
         Assert.Throws<ObjectDisposedException>(() => HostWork.Run(() => throw new ObjectDisposedException("something else")));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task FatalErrorOfASilo_FailsTheTest_NotTheProcess()
     {
         IFatalErrorHandler? fatal = null;

@@ -9,7 +9,7 @@ public sealed class OrleansTestClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task TestClusters_ShareNoRegisters()
     {
         await using var first = Build();

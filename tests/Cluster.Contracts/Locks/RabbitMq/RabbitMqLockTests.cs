@@ -6,7 +6,7 @@ namespace Cluster.Contracts.Locks;
 public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting, ITestOutputHelper output)
     : LeasedLockProviderContract<RabbitMqLockTests.Provider>(setting, output)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Broker_KilledAndStartedAgain_TakesTheLockFromItsHolder_AndRemembersTheToken()
     {
         var mine = await LockAsync();

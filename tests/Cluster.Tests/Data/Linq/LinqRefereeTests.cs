@@ -163,7 +163,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
     }
 
     /// <summary>These cultures have other minus signs, calendars, separators or letters.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData("sv-SE")]
     [InlineData("fa-IR")]
     [InlineData("tr-TR")]

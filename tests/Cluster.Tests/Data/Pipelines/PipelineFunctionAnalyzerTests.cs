@@ -26,7 +26,7 @@ public sealed class PipelineFunctionAnalyzerTests
         }
         """;
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("lines.Where(line => line.Length > _least)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Where(IsLong)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Select(line => service.Next())",

@@ -104,7 +104,7 @@ public sealed class PipelineTableTests(DataCluster cluster) : IDisposable
         Assert.Equal(Range(0, 2), await ReadAsync());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Append_WhoseSiloLosesAllTasksAfterTheCommit_SucceedsOnce(bool repeatFails)

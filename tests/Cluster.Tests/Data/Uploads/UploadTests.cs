@@ -138,7 +138,7 @@ public sealed class UploadTests : IDisposable
         Assert.Contains(cause ?? "", refusal ?? "");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Cluster_WithOneSiloThatTakesNoUploads_SaysSo_AndThatSiloRunsNone()
     {
         await using var cluster = new EmbeddedCluster();

@@ -20,7 +20,7 @@ public sealed class WordCountGoldenTests(DataCluster cluster)
         return cases;
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Cases))]
     public async Task WordCount_OfABundledText_IsTheGoldenOne(string text, WordDefinition words)
     {

@@ -5,7 +5,7 @@ namespace Cluster.Tests.Learning;
 [Collection(nameof(SharedLearningCluster))]
 public sealed class MisleadingTableTests(SharedLearningCluster shared) : PitfallTest(shared)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Auto_RareClass_RanksByRocAuc_OrByTheGivenMetric()
     {
         const string options = "--target churn --model auto --stratify --set ClassWeight=balanced --set NEstimators=20 --set MaxIter=20";
@@ -147,7 +147,7 @@ public sealed class MisleadingTableTests(SharedLearningCluster shared) : Pitfall
         Assert.Contains("nor has any other", Assert.Single((await Client.Models.PredictAsync("gaps", new { }, Token)).Warnings));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task UnseenCategory_IsReportedByLists_Jobs_AndTheTestScore()
     {
         var (train, test) = (Write("town,y", "a,no", "b,yes"), Write("town,y", "a,no", "c,yes"));

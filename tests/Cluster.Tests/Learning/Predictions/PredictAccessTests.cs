@@ -6,7 +6,7 @@ namespace Cluster.Tests.Learning;
 
 public sealed class PredictAccessTests
 {
-    [LongFact]
+    [LongestFact]
     public async Task Output_NeedsTheRuleForFiles()
     {
         var token = TestContext.Current.CancellationToken;

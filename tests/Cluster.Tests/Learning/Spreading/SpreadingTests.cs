@@ -37,7 +37,7 @@ public sealed class SpreadingTests : IAsyncLifetime
         _store.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Work_UsesAsManySilosAsPay_WithTheSameBits()
     {
         var table = await ReadAsync();

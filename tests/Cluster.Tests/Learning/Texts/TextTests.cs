@@ -27,7 +27,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
     [Fact]
     public Task Books_NaiveBayes_HasScikitLearnsAnswers() => AssertGoldenAsync("default", new(), new MultinomialNB(), 1e-11);
 
-    [LongFact]
+    [LongestFact]
     public async Task Books_PairsOfWordsAndLogisticRegression_HaveScikitLearnsAnswers()
     {
         var pairs = new TfidfVectorizer { NgramRange = (1, 2), MinDf = 2, SublinearTf = true };

@@ -7,7 +7,7 @@ namespace Cluster.Tests.Locks.Deadlocks;
 /// <summary>Tests deadlock detection on scans that are not consistent snapshots.</summary>
 public sealed class DeadlockFinderTests
 {
-    [LongFact]
+    [LongestFact]
     public void Look_WhileOwnersGoOn_FindsOnlyRealDeadlocks()
     {
         var found = 0;

@@ -10,7 +10,7 @@ public sealed class InspectionFaultTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(nameof(IReplicaHost.NamesAsync))]
     [InlineData(nameof(IReplicaHost.LookAsync))]
     public async Task List_WhenNoReplicaAnswers_FailsInsteadOfOmittingRegisters(string method)
@@ -44,7 +44,7 @@ public sealed class InspectionFaultTests
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Watch_WhosePollsTimeOut_WaitsWhileOtherWatchesAreAnswered_AndElseNamesTheSilo()
     {
         await using var cluster = new EmbeddedCluster();

@@ -11,7 +11,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
 
     private ClusterRegisters Registers => cluster.Client.Registers;
 
-    [LongFact]
+    [LongestFact]
     public async Task Drill_OfOneOfThreeSilos_ShowsItsRefusalsAndThatAllComeToAgree()
     {
         Assert.True(await Registers.AllowsDrillsAsync(Token));

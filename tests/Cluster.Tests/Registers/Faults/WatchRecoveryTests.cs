@@ -13,7 +13,7 @@ public sealed class WatchRecoveryTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Watches_OverARestore_ReportWhatCameBack_AndWhatWasLostFromMemory()
     {
         using var folder = new TemporaryFolder();

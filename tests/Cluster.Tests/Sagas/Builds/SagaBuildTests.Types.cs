@@ -16,7 +16,7 @@ public sealed partial class SagaBuildTests
     /// <summary>The values that steps have read: states by saga ID, and payloads by saga kind.</summary>
     private readonly ConcurrentDictionary<string, object> _read = new();
 
-    [LongFact]
+    [LongestFact]
     public async Task StateAndSignals_OfAChangedType_AreCarriedOverByName_OrPauseTheSaga()
     {
         await DeployAsync(isNew: false, AddTableSagas);

@@ -31,7 +31,7 @@ public sealed partial class SagaBuildTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Saga_UnderABuildThatDiffers_PausesAndStoresSignals_UntilTheOldBuildReturns()
     {
         await DeployAsync(isNew: false, AddChangingSagas);
@@ -64,7 +64,7 @@ public sealed partial class SagaBuildTests : IAsyncDisposable
         });
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ParentAndChild_OfWhichOneIsPaused_LoseNoMessage()
     {
         await DeployAsync(isNew: false, AddChangingSagas);

@@ -143,7 +143,7 @@ public sealed class EnlistedContextTests(ShopApplication shop) : IClassFixture<S
         Assert.Equal(["n=100"], await shop.RowsAsync(_id));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Interceptor_ThatChoosesTheDatabase_CommitsThere()
     {
         await using var db = Context($"{Login};Database=template1", new TenantInterceptor("SELECT 1", Login));

@@ -19,7 +19,7 @@ public sealed class UndeliveredMessageTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task Messages_WithoutAHandlerOrOverItsLimit_AreLoggedAndCounted_UntilOneAcceptsThem()
     {
         var isOpen = new TaskCompletionSource();

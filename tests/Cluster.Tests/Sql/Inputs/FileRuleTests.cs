@@ -119,7 +119,7 @@ public sealed class FileRuleTests(SplittingCluster cluster) : IDisposable
     public async Task DoubtfulColumn_CanBeLookedAt(string text, string query, string expected) =>
         Assert.Equal(expected, await RowsAsync(query, text));
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(Stray, "SELECT max(qty) FROM '@' WHERE qty <> 'pending'", "'pending' in line 5 of @", "nullstr = 'pending'")]
     [InlineData(Stray, "FROM '@' ORDER BY 2", "line 5 of @", "TRY_CAST")]
     [InlineData(Stray, "FROM '@' ORDER BY ALL", "line 5 of @", "TRY_CAST")]

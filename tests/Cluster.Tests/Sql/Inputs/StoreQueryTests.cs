@@ -16,7 +16,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
 
     private string Root => $"store://main/{_name}";
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("'@'")]
     [InlineData("'@/'")]
     [InlineData("'@/a.csv'")]

@@ -14,7 +14,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
 
     private static Task<string>? _shared;
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("FROM @", 0)]
     [InlineData("FROM @ WHERE p = 'NULL'", 3)]
     [InlineData("FROM @ WHERE p IS NULL", 3)]

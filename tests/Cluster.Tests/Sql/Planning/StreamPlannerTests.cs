@@ -20,7 +20,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
 
     public void Dispose() => _orders.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public Task RandomQueries_InRandomEpochs_EqualOneDuckDb() => CheckSeedsAsync(0, 20);
 
     [LongestFact]
@@ -68,7 +68,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             Assert.Equal((expected.Key, expected.State), (plan.Key is null ? null : string.Join(' ', plan.Key), (int)steps.StateRows));
         });
 
-    [LongFact]
+    [LongestFact]
     public Task Plan_SpreadsItsState_OnlyWhereKeysAreIndependent() => Assert.AllAsync<(string Query, bool Spreads)>(
         [
             ("SELECT DISTINCT user, weight FROM follow()", true),
@@ -84,7 +84,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
         ],
         async expected => Assert.Equal(expected.Spreads, (await CheckAsync(expected.Query)).Plan.Spread!.Keys.Count > 0));
 
-    [LongFact]
+    [LongestFact]
     public Task Query_ThatCannotBeKeptUp_IsRefusedWithTheReason() => Assert.AllAsync<(string Query, string Reason)>(
         [
             ("SELECT 1", "no source"),
@@ -155,7 +155,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
         async refused => Assert.Contains(
             refused.Reason, (await Assert.ThrowsAsync<TableException>(() => PlanAsync(refused.Query))).Message, StringComparison.Ordinal));
 
-    [LongFact]
+    [LongestFact]
     public Task PartialRows_OfClosingWindows_CountEveryInputRow() => Assert.AllAsync(
         [
             $"SELECT count(DISTINCT shop) FROM {Closing} GROUP BY window_start",

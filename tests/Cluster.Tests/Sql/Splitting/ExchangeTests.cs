@@ -27,7 +27,7 @@ public sealed class ExchangeTests(ExchangingCluster cluster) : InputTests(cluste
     }
 
     /// <summary>A key or an amount packs into two or three bytes. One more column would exceed each limit.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT buyer, sum(cents) FROM 'items.parquet' GROUP BY 1 ORDER BY 2, 1 LIMIT 3", "aggregates its rows", 0.3)]
     [InlineData("SELECT id, sum(cents) FROM 'items.parquet' GROUP BY 1 ORDER BY 2, 1 LIMIT 3", "gives the values", 5)]
     [InlineData("SELECT buyer, median(cents) FROM 'items.parquet' GROUP BY 1 ORDER BY 2, 1 LIMIT 3", "gives the values", 5)]

@@ -24,7 +24,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
         return ($"{query} over {files}", new SplitAndWhole(cluster, folder) { MayFail = true }.CompareAsync(query));
     });
 
-    [LongFact]
+    [LongestFact]
     public async Task RandomQueries_OverAStoreAndATable_GiveTheAnswersOfOneDuckDb()
     {
         var table = await new TestTable(cluster).CreateAsync($"FROM '{QueryFiles.Folder}/trips/*.parquet'", "id % 2", "is_late");
@@ -40,7 +40,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
         });
     }
 
-    [LongFact]
+    [LongestFact]
     public Task RandomFiles_InAStore_GiveTheAnswersAndErrorsOfLocalFiles() => TryAsync(IsFull ? 400 : 24, leastSplit: 0.4, (seed, _) =>
     {
         var (folder, prefix) = (Path.Combine(cluster.StoreFolder, $"random-{seed}"), $"store://main/random-{seed}/");

@@ -13,7 +13,7 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT sum(amount) FROM 'order/*.csv'", "1100", Divided)]
     [InlineData("SELECT sum(amount) FROM read_csv('order/*.csv', header = true)", "1100", Divided)]
     [InlineData("SELECT count(*) FROM 'line-ends/*.csv'", "2", Divided)]

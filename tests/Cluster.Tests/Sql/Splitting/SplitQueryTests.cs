@@ -175,7 +175,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.Contains("one silo ran the rest of the query", plan.Reason, StringComparison.Ordinal);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(
         "SELECT median(id) FROM 'trips', (SELECT sum(latitude) AS total FROM 'airports.csv') GROUP BY total", "would travel for longer")]
     [InlineData("SELECT count(*) FROM range(5)", "none of its tables")]

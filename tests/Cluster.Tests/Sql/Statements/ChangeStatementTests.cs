@@ -107,7 +107,7 @@ public sealed class ChangeStatementTests(SqlCluster cluster) : IAsyncLifetime
     }
 
     /// <summary>The others commit after the statement has written its files. The rows show which serial order it got.</summary>
-    [LongTheory]
+    [LongestTheory]
     [InlineData("INSERT INTO @ VALUES (4, 'a', 0)", "1,a,11; 2,a,21; 3,b,NULL; 4,a,0")]
     [InlineData("INSERT INTO @ VALUES (4, 'a', 0); OPTIMIZE @; INSERT INTO @ VALUES (5, 'a', 0); OPTIMIZE @",
         "1,a,11; 2,a,21; 3,b,NULL; 4,a,0; 5,a,0")]

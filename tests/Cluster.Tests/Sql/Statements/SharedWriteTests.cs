@@ -33,7 +33,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         ? Directory.GetFiles(folder, "*.parquet", SearchOption.AllDirectories)
         : [];
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(Load, 8)]
     [InlineData("CREATE TABLE # AS SELECT id, id, id + 1, version::VARCHAR AS v, [id::HUGEINT] AS list FROM @", 2)]
     [InlineData("CREATE TABLE # (a, b) AS SELECT id // 2, sum(id) FROM @ GROUP BY 1", 2)]
@@ -199,7 +199,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal($"{Rows},{Rows}", await RowsAsync("SELECT count(*), count(DISTINCT id) FROM #"));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("CREATE TABLE # AS FROM '#.csv'", "9")]
     [InlineData("CREATE TABLE # AS FROM '#.csv'", "99")]
     [InlineData("CREATE TABLE # AS SELECT b.v FROM '#.csv' a FULL JOIN '#.csv' b ON a.id = b.id", "9")]

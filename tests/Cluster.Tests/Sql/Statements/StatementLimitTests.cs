@@ -7,7 +7,7 @@ namespace Cluster.Tests.Sql.Statements;
 
 public sealed class StatementLimitTests
 {
-    [LongFact]
+    [LongestFact]
     public async Task Statement_WithMorePartitionsThanFitInMemory_WritesOneFileForEach()
     {
         using var store = new TemporaryFolder();
@@ -33,7 +33,7 @@ public sealed class StatementLimitTests
         Assert.Contains("at most 10,000", many.Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Statements_StayWithinAccessRulesFoldersAndSize()
     {
         using var store = new TemporaryFolder();

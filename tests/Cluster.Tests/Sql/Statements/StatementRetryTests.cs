@@ -83,7 +83,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Equal("1; 2", await cluster.RowsAsync("FROM contested ORDER BY n"));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Statement_WhoseSiloDies_IsCommittedByAnother()
     {
         await using var silos = new SqlCluster { LosesASilo = true };

@@ -22,7 +22,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
 
     private readonly string _name = $"t{Guid.NewGuid():N}";
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("FROM '@'", Both)]
     [InlineData("BY NAME SELECT amount, * EXCLUDE (amount) FROM 'store://main/#/*.csv' ORDER BY share", Both)]
     [InlineData($"({Names}) WITH s AS (FROM read_csv('@')) SELECT {Names} FROM (SELECT s.* FROM s)", Both)]
@@ -38,7 +38,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     public async Task Insert_InAnyForm_StoresTheFilesText(string statement, string expected) =>
         Assert.Equal((expected, ""), await InsertAsync(Columns, "csv", Day, statement));
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("v DECIMAL(38,18)", "v\n1234567.89\n5e-20\n", "0.000000000000000000; 1234567.890000000000000000", "")]
     [InlineData("v DECIMAL(6,2)", "v\n1.005\n9e-7\n", "0.00; 1.01", "")]
     [InlineData("v TEXT, n INT", "v,n\n a ,$1\n", "a,1", "")]
@@ -88,7 +88,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     public Task Insert_OfGroups_DistinguishesSpellings(string statement) =>
         CheckAsync("v TEXT, n INT", "csv", "id,v\n1,1.10\n2,1.1\n3,1.10\n", statement, "1.1,1; 1.10,2", "");
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("csv", "v,n\n", "1,1\n22,1\n", "007,12345678901234.5678\nx,NA\n")]
     [InlineData("csv", "v,n\n", "1,1.0\n22,1.0\n", "007,\"12,345,678,901,234.5678\"\nx,\n")]
     [InlineData("jsonl", "", "{\"v\":1}\n{\"v\":22}\n", "{\"v\":\"007\",\"n\":12345678901234.5678}\n{\"v\":\"x\"}\n")]

@@ -73,7 +73,7 @@ public sealed class GroupExpiryTests
         Assert.Equal("b2", After(stream, 0, ("b", 20)));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void State_UnderTenMinutesOfNewKeys_StaysFlat(bool isTimed)

@@ -96,7 +96,7 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
         await Assert.ThrowsAsync<StreamNotFoundException>(() => stream.GetStatusAsync(Ended));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task View_AfterACrash_ContinuesFromTheCommittedRows()
     {
         var stream = await silos.Streams.From(new PushedEvents<Purchase>()).GroupBy(sale => sale.Shop)

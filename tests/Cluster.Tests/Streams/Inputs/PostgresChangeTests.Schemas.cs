@@ -155,7 +155,7 @@ public sealed partial class PostgresChangeTests
         await AssertEqualsTableAsync(run);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(14, "idle_session_timeout")]
     [InlineData(17, "transaction_timeout")]
     public async Task Snapshot_OutlastsTheTimeoutsOfItsRole(int version, string timeout)

@@ -64,7 +64,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         Assert.Equal([expected, expected], run.Changes.Select(change => change.After ?? change.Before));
     }
 
-    [LongFact]
+    [LongestFact]
     public Task RandomWrites_WithCrashes_ReplayToTheTable() => WriteAndCrashAsync(seed: 1);
 
     [LongestTheory]
@@ -128,7 +128,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         await AssertEqualsTableAsync(run);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Rows_ThatDoNotFit_AreBadOnce_AndCountAsAbsent()
     {
         await RunAsync($"{Plain} INSERT INTO # VALUES (2, 'b', NULL)");
@@ -362,7 +362,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         await AssertGapAsync(run, "invalidated");
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("ALTER TABLE # REPLICA IDENTITY DEFAULT", "REPLICA IDENTITY FULL")]
     [InlineData("ALTER TABLE # DROP CONSTRAINT #_pkey", "no primary key")]
     [InlineData("ALTER TABLE # SET UNLOGGED", "SET LOGGED")]

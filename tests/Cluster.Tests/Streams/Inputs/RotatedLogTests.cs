@@ -53,7 +53,7 @@ public sealed class RotatedLogTests : IDisposable
             [(true, "app.log.1"), (false, "app.log")], run.Readers.Select(reader => (reader.HasEnded, Path.GetFileName(reader.Title))));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Ways))]
     public async Task Logs_WithTheSameFirstLine_GiveEachLineOnce(string way, string path)
     {

@@ -7,7 +7,7 @@ namespace Cluster.Tests.Streams.Joins;
 /// <summary>Compares self-joins with DuckDB while silos crash. Every third event belongs to the right side.</summary>
 public sealed class JoinRefereeTests : JoinTestBase
 {
-    [LongTheory]
+    [LongestTheory]
     [InlineData("JOIN")]
     [InlineData("LEFT JOIN")]
     [InlineData("ASOF JOIN")]

@@ -64,7 +64,7 @@ public sealed class KafkaSinkTests : IDisposable
         Assert.Equal(ids[1..3], ids[3..]);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false, "1 3")]
     [InlineData(true, "1 3 2 3")]
     public async Task Result_ThatOnlyTheBrokerRefuses_RepeatsOthersOnlyToKeepTheOrderOfItsKey(bool isTakenLater, string expected)

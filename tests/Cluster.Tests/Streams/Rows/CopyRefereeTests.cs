@@ -128,7 +128,7 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
         "SELECT count(DISTINCT v) FROM (SELECT unnest(@a) AS v FROM @t) s",
     ];
 
-    [LongFact]
+    [LongestFact]
     public Task SomeQueries_OverAllTypes_AreEqualOrRefusedByType() => CheckAsync(seed: 1, oneIn: 40, "postgresql", "cluster");
 
     [LongestFact]
@@ -137,7 +137,7 @@ public sealed class CopyRefereeTests(StreamSilos silos, PostgresForStreams serve
     [LongestFact]
     public Task AllQueries_InDuckDbsSql_AreEqualOrRefusedByType() => CheckAsync(seed: 3, oneIn: 1, "cluster");
 
-    [LongFact]
+    [LongestFact]
     public async Task PaddedText_IsEqualOrRefusedByType()
     {
         await ExecuteAsync("CREATE TABLE pads (id int PRIMARY KEY, code char(3)); INSERT INTO pads VALUES (1, 'ab'), (2, 'cab')");

@@ -19,7 +19,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
 {
     private const string Key = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11";
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_InTheDatabasePostgresql_AnswersAsItsSource()
     {
         var table = await CreateTicketsAsync();
@@ -64,7 +64,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         static NpgsqlParameter Text(string value) => new() { Value = value };
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_InDuckDbsSql_RefusesWhatItsTextWouldGetWrong()
     {
         var table = await CreateTicketsAsync();
@@ -106,7 +106,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         Assert.Equal("1 day", await Sql.TextAsync($"SELECT took FROM {table} WHERE id = 1"));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ContinuousQuery_RefusesWhatTheTextWouldGetWrong()
     {
         var table = await CreateTicketsAsync();
@@ -126,7 +126,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         await Sql.BecomesAsync($"SELECT typeof(token), priority, n FROM {table}_sums", "UUID,low,1");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Result_OfAStreamOverPostgres_AnswersAsItsSource()
     {
         var table = await CreateTicketsAsync();
@@ -139,7 +139,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         await Sql.RefusesAsync($"CREATE STREAM other AS SELECT max(price) AS top FROM follow_view('{Name}')", "has the type money");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Result_OfAStreamOverACopy_AnswersAsItsSource()
     {
         var table = await CreateTicketsAsync();
@@ -222,7 +222,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         Assert.Contains($"{table}_prio[]", listed.MessageText, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_WithKeysOfSuchTypes_FollowsChanges()
     {
         await ExecuteAsync($"""

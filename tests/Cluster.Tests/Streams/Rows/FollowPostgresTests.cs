@@ -33,7 +33,7 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
             await CheckSeedAsync(seed);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task JoinedSum_InAKeyedTable_FollowsMovesDeletesAndANewSnapshot()
     {
         const string Expected = "SELECT concat(city, ' ', sum(amount)) FROM orders JOIN customers c ON c.id = customer_id GROUP BY city";
@@ -58,7 +58,7 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
         await EqualsPostgresAsync(Expected, Table);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Subtotals_OfTheLastHour_FollowChangesAndTheClock()
     {
         const string Query = "SELECT concat(city, ' ', grouping(city), ' ', count(*)) AS line FROM visits "
@@ -95,7 +95,7 @@ public sealed class FollowPostgresTests(StreamSilos silos, PostgresForStreams se
         await Sql.BecomesAsync($"FROM {Name}", "26");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Transaction_ThatABadRowSplits_IsNeverShownInPart()
     {
         await ExecuteAsync("CREATE TABLE shares (id int PRIMARY KEY, part numeric); INSERT INTO shares VALUES (1, 1), (2, 'NaN'), (3, 1)");

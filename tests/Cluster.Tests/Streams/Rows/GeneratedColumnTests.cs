@@ -82,7 +82,7 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("MIRROR follow_postgres('shop', '#')")]
     [InlineData("INTO TABLE # KEY (id) AS SELECT id, title || '' AS title, body, digest FROM follow_postgres('shop', '#')")]
     public async Task Value_WhoseLargeInputHasChangedSince_IsNotShown(string stream)

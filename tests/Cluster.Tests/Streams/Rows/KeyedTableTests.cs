@@ -11,7 +11,7 @@ namespace Cluster.Tests.Streams.Rows;
 [Collection(nameof(StreamSilos))]
 public sealed class KeyedTableTests(StreamSilos silos)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Sink_IgnoresARepeatedEpoch_AndDeletesOnlyExpiredFiles()
     {
         var (services, token, sql) = (silos.Silos[0].Services, TestContext.Current.CancellationToken, silos.Client.Sql);

@@ -10,7 +10,7 @@ namespace Cluster.Tests.Streams.Rows;
 [Collection(nameof(StreamSilos))]
 public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Schema_AfterDropsAndRenames_HasTheSourcesTables_AndNoOtherTableIsDropped()
     {
         string[] tables = ["gone", "old", "left", "right", "again", "viewed", "taken"];
@@ -57,7 +57,7 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
         await HasTablesAsync("unseen_", "after kept");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TakenName_IsRefusedWithItsStream_UnlessItIsTheMirrorsUnchangedFormerCopy()
     {
         var create = $"CREATE STREAM {Name} WITH (prefix = 'pagila_') MIRROR follow_postgres('shop', 'pagila.*')";
@@ -85,7 +85,7 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
         await Sql.RefusesAsync(create, "would replace");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task LeftOutValues_AreNeverStored_ThroughRenamesAndInLaterTables()
     {
         await ExecuteAsync("""

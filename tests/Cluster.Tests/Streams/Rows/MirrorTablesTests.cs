@@ -12,7 +12,7 @@ namespace Cluster.Tests.Streams.Rows;
 [Collection(nameof(StreamSilos))]
 public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Schema_IncludesLaterTables_AndLeavesOutThoseThatItWouldHarm()
     {
         await ExecuteAsync("""
@@ -126,7 +126,7 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         await FollowsAsync("likes");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Command_AddsRemovesAndRefillsCopies_OneByOne()
     {
         await ExecuteAsync("""
@@ -171,7 +171,7 @@ public sealed class MirrorTablesTests(StreamSilos silos, PostgresForStreams serv
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_KeepsItsRowsAndWarns_WhileStopped_AfterAGap_AndUntilItsSnapshotIsComplete()
     {
         await ExecuteAsync("CREATE TABLE rentals (id int PRIMARY KEY); INSERT INTO rentals SELECT generate_series(1, 30000)");

@@ -13,7 +13,7 @@ namespace Cluster.Tests.Streams.Rows;
 [Collection(nameof(StreamSilos))]
 public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Copies_UnderRandomTransactions_EqualTheirSources_AndKeepNoState()
     {
         const string Rows = "SELECT concat(id, ' ', customer, ' ', amount, ' ', md5(note)) FROM {0}orders "
@@ -123,7 +123,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         static RowChange<DatabaseRow> Heading(ChangeKind kind, CopyHeading heading) => new(kind, null, new(0, [], heading.Write()));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_OfManyTypes_HasTheSameValuesForDeltalake()
     {
         await Python.SkipWithoutAsync("deltalake");

@@ -62,7 +62,7 @@ public sealed class OneWriterTests(StreamSilos silos, PostgresForStreams server)
             $"{place} has results", (await Assert.ThrowsAsync<ArgumentException>(() => outputs.StartAsync(Name, Token))).Message);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SqlStream_CreatedAgain_IsRefusedUntilItsTopicIsEmpty()
     {
         using var folder = new TemporaryFolder();

@@ -28,7 +28,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
         _orders.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public Task Queries_OverGrowingFiles_EqualOneDuckDb() => CheckAsync(
     [
         "SELECT o.id, p.id AS next, o.tags, {o: o.weight, t: p.ts} AS pair FROM follow() o JOIN other() p ON o.id + 30 = p.id",
@@ -118,7 +118,7 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
         await Eventually.TrueAsync(() => File.Exists(log) && File.ReadAllLines(log) is [_, "7,1", "7,-1"], "the event expires");
     }
 
-    [LongFact]
+    [LongestFact]
     public Task Query_ThatDoesNotFit_IsRefusedWithTheReason() => Assert.AllAsync<(string Query, string Reason)>(
         [
             ("SELECT o.id FROM follow() o JOIN other() p ON o.id < p.id", "no equality"),

@@ -34,7 +34,7 @@ public sealed class ContinuousQueryTests : IDisposable
 
     public void Dispose() => _workers.Dispose();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task SmallEpochs_OverALargeState_StoreLittleAndEqualLinq(bool isByKeys)

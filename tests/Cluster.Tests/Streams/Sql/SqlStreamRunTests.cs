@@ -54,7 +54,7 @@ public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
             SqlQuery.FromText($"SELECT replace(r::VARCHAR, '-nan', 'nan') || typeof(r) FROM {table} r ORDER BY 1"), Token);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Event_ThatTheQueryFailsOn_HoldsItsFileUntilItIsSkipped()
     {
         Append("a", [.. Enumerable.Range(1, 9000).Select(line => Event(line == 5000 ? "five" : "1"))]);

@@ -44,7 +44,7 @@ public sealed class RecordCheckTests
     public void Value_ThatWouldChange_IsRefused(string type, string values) => Assert.All(
         values.Split('|'), value => Assert.Throws<JsonException>(() => new RecordCheck([new("a", type)]).Parse(Record(value))));
 
-    [LongFact]
+    [LongestFact]
     public void DamagedRecords_ThatPassAsPlain_ReadAsTheirRewrittenForm()
     {
         SqlField[] columns =

@@ -41,7 +41,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     public void Statement_Malformed_SaysWhatIsRight(string text, string remedy) => Assert.Contains(
         remedy, Assert.Throws<SqlFailedException>(() => StreamParser.Parse(Question(text))).Message, StringComparison.Ordinal);
 
-    [LongFact]
+    [LongestFact]
     public async Task Stream_OverJsonFiles_StopsResumesSkipsAndIsDropped()
     {
         using var folder = new TemporaryFolder();
@@ -248,7 +248,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         Assert.Contains("already has rows", Assert.Single(created.Warnings), StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Statements_StayWithinAccessRulesAndFolders()
     {
         using var store = new TemporaryFolder();

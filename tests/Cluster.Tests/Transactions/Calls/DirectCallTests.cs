@@ -40,7 +40,7 @@ public sealed class DirectCallTests(DirectCallTests.Linked cluster) : IClassFixt
         await Assert.ThrowsAsync<Orleans.Serialization.CodecNotFoundException>(() => RunAsync(Echo.MakeUnserializableAsync));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task LargeRequestsAndResponses_TakeTheGateway()
     {
         var large = cluster.Client.Grains.GetGrain<ILargeParrot>("large");

@@ -19,7 +19,7 @@ public sealed class StoppingCoordinatorTests(RegisterCluster cluster) : IClassFi
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Transaction_OfAGrainWhoseSiloIsStopping_GetsTheVotesOfOtherSilos()
     {
         var (stopping, other) = (cluster.Silos[0].Services, cluster.Silos[1].Services);
