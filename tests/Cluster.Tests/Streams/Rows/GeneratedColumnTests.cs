@@ -5,6 +5,7 @@ using Cluster.Streams;
 using Cluster.Streams.Protocol;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Cluster.Tests.Streams.Rows;
 
@@ -114,6 +115,34 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         await Sql.BecomesAsync(query, "new true");
         await RunAsync("UPDATE # SET title = 'last' WHERE id = 0");
         await Sql.BecomesAsync(query, "last true");
+    }
+
+    [LongestFact]
+    public async Task Value_WhoseLargeInputWasChangedWithoutAFlush_IsNotShown()
+    {
+        await using var lazy = await PostgresServer.TryStartAsync("wal_level=logical", "autovacuum=off");
+        Silos.Connect("lazy", $"{lazy!.ConnectionString};Database=postgres");
+        await using var source = new NpgsqlConnection($"{lazy.ConnectionString};Database=postgres;Pooling=false");
+        await source.OpenAsync(Token);
+        await ExecuteAsync(source, $"""
+            CREATE TABLE {Table} (id int PRIMARY KEY, title text, body text, digest text GENERATED ALWAYS AS (md5(title || body)) STORED);
+            ALTER TABLE {Table} ALTER body SET STORAGE EXTERNAL; INSERT INTO {Table} VALUES (0, 'old', repeat('x', 9000))
+            """);
+        await Sql.RunAsync($"CREATE STREAM {Name} MIRROR follow_postgres('lazy', '{Table}')");
+        var query = $"SELECT title || ' ' || (digest = md5(title || body)) FROM {Table}";
+        await Sql.BecomesAsync(query, "old true");
+        await Sql.RunAsync($"ALTER STREAM {Name} STOP");
+
+        await using var writer = new NpgsqlCommand("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'", source);
+        await lazy.PauseSessionAsync($"{await writer.ExecuteScalarAsync(Token)}", async () =>
+        {
+            await ExecuteAsync(source, $"UPDATE {Table} SET title = 'new'");
+            await ExecuteAsync(source, $"SET synchronous_commit = off; UPDATE {Table} SET body = repeat('y', 9000)");
+            await Sql.RunAsync($"ALTER STREAM {Name} START");
+
+            Assert.Equal("new true", await Eventually.GivesAsync(() => Sql.TextAsync(query), row => row != "old true"));
+        });
+        await Sql.RunAsync($"DROP STREAM {Name}");
     }
 
     [LongestFact]

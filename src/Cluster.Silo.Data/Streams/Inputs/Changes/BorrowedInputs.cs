@@ -1,3 +1,4 @@
+using Cluster.Silo.Streams.Inputs.Postgres;
 using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
@@ -8,6 +9,12 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// </summary>
 internal sealed class BorrowedInputs
 {
+    /// <summary>Without synchronous commits, a table shows changes that its log does not send yet. This commit flushes them.</summary>
+    private const string Flush = """
+        SELECT set_config('synchronous_commit', 'local', true), pg_logical_emit_message(true, 'cluster', '')::text
+        WHERE pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn()
+        """;
+
     private readonly Dictionary<uint, Rows> _relations = [];
 
     /// <summary>Notes some rows, each of which begins with its key.</summary>
@@ -32,6 +39,7 @@ internal sealed class BorrowedInputs
         if (_relations.Count == 0)
             return at;
 
+        await connection.ExecuteAsync(Flush, [], cancellationToken);
         var end = (await slot.FindAsync(connection, [], cancellationToken)).End;
         var later = await log.PeekAsync(end, cancellationToken);
         return later is null || unread.Concat(later).Any(Replaces) ? at with { HeldUntil = end } : at;
