@@ -32,6 +32,7 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<ScriptWorkers>();
         builder.Services.AddSingleton<SqlPipelines>();
         builder.Services.AddSingleton<ISqlMerger>(provider => provider.GetRequiredService<SqlPipelines>());
+        builder.Services.AddSingleton<StoredJoins>();
         builder.Services.AddSingleton<RowPipelines>();
         builder.Services.AddSingleton<IStepRunners>(provider => provider.GetRequiredService<RowPipelines>());
         builder.Services.AddSingleton<KeyedTables>();

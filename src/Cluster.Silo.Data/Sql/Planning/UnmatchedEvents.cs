@@ -5,7 +5,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Planning;
 
-/// <summary>Plans the query that finds the events which an inner join with a table drops. They add nothing to the partial rows.</summary>
+/// <summary>Plans the query that finds the events which an inner join, IN or EXISTS drops because a table lacks their row.</summary>
 internal static class UnmatchedEvents
 {
     private const string Number = "cluster event";
@@ -23,13 +23,15 @@ internal static class UnmatchedEvents
         var queries = new List<string>();
         foreach (var (select, table) in new SourceRoute(root, events).Stops)
         {
-            var joins = JoinsOf(table).FindAll(join => NeedsMatch(join, table));
-            if (joins.Count > 0)
+            var (joins, conditions) = (JoinsOf(table).FindAll(join => NeedsMatch(join, table)), ConditionsOf(select));
+            if (joins.Count > 0 || conditions.Exists(LooksUp))
             {
                 // After a comma, WHERE has the condition of the join.
                 var filtered = joins.Exists(join => join.Text("ref_type") == "CROSS") ? select["from_table"]! : table;
-                var before = await NumbersAsync(select, table, table, session).ConfigureAwait(false);
-                var after = await NumbersAsync(select, select["from_table"]!, filtered, session).ConfigureAwait(false);
+                var joined = joins.Count > 0 ? select["from_table"]! : table;
+                var before = await NumbersAsync(select, table, table, conditions.Where(one => !LooksUp(one)), session)
+                    .ConfigureAwait(false);
+                var after = await NumbersAsync(select, joined, filtered, conditions, session).ConfigureAwait(false);
                 queries.Add($"(({before}) EXCEPT ({after}))");
             }
 
@@ -41,17 +43,35 @@ internal static class UnmatchedEvents
 
     /// <summary>
     /// Whether whole events can wait: either all rows of an event find a match or none does, and nothing else in FROM drops them.
-    /// After <c>unnest</c>, or when one table leads to the next, single rows must wait instead.
+    /// After <c>unnest</c>, or when one table leads to the next, single rows must wait instead. If events without a match are expected,
+    /// a result that can change follows the table.
     /// </summary>
     public static async Task<bool> SufficeAsync(ContinuousPlan plan, IReadOnlyList<ResultColumn> source, PlanningSession session)
     {
         if (await ParseAsync(plan, source, session).ConfigureAwait(false) is not { } root)
             return true;
 
-        var hasOtherRows = HasPositions(root);
+        var (hasOtherRows, hasHop) = (HasPositions(root), false);
         foreach (var (select, table) in new SourceRoute(root, SourceIn(root)).Stops)
         {
-            var joins = JoinsOf(table);
+            var (joins, conditions) = (JoinsOf(table), ConditionsOf(select));
+            var optional = joins.FindAll(join => IsOptional(join, table));
+            var tests = conditions.Select(one => one.Type() == "OPERATOR_NOT" && one["children"]![0]!.Text("subquery_type") == "EXISTS"
+                ? one["children"]![0]!.AsObject()
+                : one);
+            if (!plan.IsAppendOnly && (optional.Count > 0 || tests.Any(LooksUp)))
+                return false;
+
+            // The windows of a hop share their match, unless a condition tells them apart.
+            var parts = joins.SelectMany(join => new[] { join["condition"], join["using_columns"], join["ref_type"] }).Concat(conditions);
+            hasOtherRows |= hasHop && parts.Any(MayNameWindow);
+            foreach (var condition in conditions.Where(one => LooksUp(one) || (optional.Count > 0 && RequiredBy(one).Any())))
+            {
+                var isForRows = hasOtherRows && LooksUp(condition);
+                if (isForRows || !await BindsAsync(select, table, condition, session).ConfigureAwait(false))
+                    return false;
+            }
+
             foreach (var join in joins.Exists(join => NeedsMatch(join, table)) ? joins.Where(join => !KeepsRows(join)) : [])
             {
                 var isByEvent = join == joins[0] || await NeedsOnlyEventAsync(select, join, table, session).ConfigureAwait(false);
@@ -61,14 +81,33 @@ internal static class UnmatchedEvents
                     return false;
             }
 
-            // The windows of a hop are all for the same event.
-            var items = select.Items("select_list").Where(item => item.Text("alias") != TimeWindows.Columns[0]);
-            hasOtherRows |= joins.Count > 0 || items.SelectMany(Tree.Nodes).Any(node => node.IsUnnest());
+            var items = select.Items("select_list").ToLookup(item => TimeWindows.Columns.Contains(item.Text("alias")));
+            hasOtherRows |= joins.Count > 0 || items[false].Any(item => HasUnnest(item) || (hasHop && MayNameWindow(item)));
+            hasHop |= items[true].Any(HasUnnest);
         }
 
         return true;
 
         static bool KeepsRows(JsonObject join) => join.Text("join_type") is "LEFT" or "RIGHT";
+
+        static bool HasUnnest(JsonObject item) => item.Nodes().Any(node => node.IsUnnest());
+
+        static bool MayNameWindow(JsonNode? part) => part is not null && QueryTree.ToText(part) is var text
+            && TimeWindows.Columns.Append("NATURAL").Any(name => text.Contains(name, StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>The columns that must not be NULL if a condition is to hold. The list may be incomplete.</summary>
+    public static IEnumerable<JsonNode> RequiredBy(JsonObject condition)
+    {
+        JsonNode?[] operands = condition.Type() switch
+        {
+            "COLUMN_REF" => [condition],
+            "COMPARE_DISTINCT_FROM" or "COMPARE_NOT_DISTINCT_FROM" => [],
+            "COMPARE_IN" or "COMPARE_NOT_IN" or "OPERATOR_IS_NOT_NULL" => [condition["children"]![0]],
+            _ when condition.Text("function_name") is "~~" or "~~*" or "!~~" or "!~~*" => [.. condition.Items("children")],
+            _ => [condition["left"], condition["right"], condition["input"]],
+        };
+        return operands.OfType<JsonObject>().Where(operand => operand.Class() == "COLUMN_REF");
     }
 
     /// <summary>Returns the partial step, or null if it reads no table that can change.</summary>
@@ -101,6 +140,16 @@ internal static class UnmatchedEvents
     private static bool NeedsMatch(JsonObject join, JsonObject events) =>
         join.Text("join_type") is "INNER" or "SEMI" && OtherSide(join, events).Any(node => node.Type() == "BASE_TABLE");
 
+    /// <summary>Whether a join gives rows for the events that have no match in a table.</summary>
+    private static bool IsOptional(JsonObject join, JsonObject events) => join.Text("join_type") is "LEFT" or "RIGHT" or "ANTI"
+        && join.Text("ref_type") != "ASOF" && OtherSide(join, events).Any(node => node.Type() == "BASE_TABLE");
+
+    /// <summary>Whether a condition is an IN or EXISTS over a table.</summary>
+    private static bool LooksUp(JsonObject condition) =>
+        condition.Text("subquery_type") is "ANY" or "EXISTS" && condition["subquery"].Nodes().Any(node => node.Type() == "BASE_TABLE");
+
+    private static List<JsonObject> ConditionsOf(JsonObject select) => [.. Tree.Split(select["where_clause"])];
+
     /// <summary>Whether a join's condition needs no column of the joins before it.</summary>
     private static async Task<bool> NeedsOnlyEventAsync(JsonObject select, JsonObject join, JsonObject events, PlanningSession session)
     {
@@ -109,18 +158,29 @@ internal static class UnmatchedEvents
 
         var alone = join.DeepClone();
         alone[SideOf(join, events)] = events.DeepClone();
-        var query = QueryTree.Select([Tree.Constant(1)], alone);
-        query["cte_map"] = NestedQuery.Alone(select)["cte_map"]!.DeepClone();
+        return await BindsAsync(select, alone, null, session).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether a part of FROM has all the columns that it and a condition need.</summary>
+    private static async Task<bool> BindsAsync(JsonObject select, JsonNode from, JsonNode? condition, PlanningSession session)
+    {
         try
         {
-            await session.DescribeAsync(query).ConfigureAwait(false);
+            await session.DescribeAsync(Query(select, Tree.Constant(1), from, condition?.DeepClone())).ConfigureAwait(false);
             return true;
         }
-        catch (TableException)
+        catch (TableException e) when (e.Message.Contains("Binder Error", StringComparison.Ordinal))
         {
-            // The whole step binds, so only a column of the joins that were left out can be missing.
+            // The whole step binds, so only a column of another table or an alias of the select list can be missing.
             return false;
         }
+    }
+
+    private static JsonObject Query(JsonObject select, JsonObject value, JsonNode from, JsonNode? condition)
+    {
+        var query = QueryTree.Select([value], from.DeepClone());
+        (query["cte_map"], query["where_clause"]) = (NestedQuery.Alone(select)["cte_map"]!.DeepClone(), condition);
+        return query;
     }
 
     /// <summary>Makes the number the last column of a SELECT.</summary>
@@ -135,34 +195,17 @@ internal static class UnmatchedEvents
             && (node.Text("relation_name") is "" || SqlText.IsSameName(node.Text("relation_name"), PartitionedTable.AliasOf(table)));
     }
 
-    /// <summary>Selects the numbers in a part of FROM, with the conditions of WHERE that need only <paramref name="filtered"/>.</summary>
-    private static async Task<string> NumbersAsync(JsonObject select, JsonNode from, JsonNode filtered, PlanningSession session)
+    /// <summary>Selects the numbers in a part of FROM, with those of some conditions that need only <paramref name="filtered"/>.</summary>
+    private static async Task<string> NumbersAsync(
+        JsonObject select, JsonNode from, JsonNode filtered, IEnumerable<JsonObject> conditions, PlanningSession session)
     {
-        var conditions = new List<JsonNode>();
-        foreach (var condition in Split(select["where_clause"]))
+        var bound = new List<JsonNode>();
+        foreach (var condition in conditions)
         {
-            try
-            {
-                await session.DescribeAsync(Query(filtered, condition.DeepClone())).ConfigureAwait(false);
-                conditions.Add(condition.DeepClone());
-            }
-            catch (TableException e) when (e.Message.Contains("referenced ", StringComparison.OrdinalIgnoreCase))
-            {
-                // The condition needs a column of another table, or an alias of the select list.
-            }
+            if (await BindsAsync(select, filtered, condition, session).ConfigureAwait(false))
+                bound.Add(condition.DeepClone());
         }
 
-        return await session.TextAsync(Query(from, Tree.All(conditions))).ConfigureAwait(false);
-
-        JsonObject Query(JsonNode rows, JsonNode? condition)
-        {
-            var query = QueryTree.Select([Tree.Column(Number)], rows.DeepClone());
-            (query["cte_map"], query["where_clause"]) = (NestedQuery.Alone(select)["cte_map"]!.DeepClone(), condition);
-            return query;
-        }
-
-        static IEnumerable<JsonNode> Split(JsonNode? condition) => condition is null ? []
-            : condition.Type() == "CONJUNCTION_AND" ? condition.Items("children").SelectMany(Split)
-            : [condition];
+        return await session.TextAsync(Query(select, Tree.Column(Number), from, Tree.All(bound))).ConfigureAwait(false);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class JoinedColumns
                 .Where(table => table.Files.Columns is not null && !table.Node.Items("column_name_alias").Any()),
         ];
         _areAllKnown = Tables.Count == leaves.Count;
-        _conditions = [.. Conjuncts(root["where_clause"])];
+        _conditions = [.. Tree.Split(root["where_clause"])];
         _usesAll = root["select_list"].NodesOutsideSubqueries().Any(node => node.Class() == "STAR")
             || root.Nodes().Any(node => node.Text("ref_type") == "NATURAL");
     }
@@ -47,7 +47,7 @@ internal sealed class JoinedColumns
         }
 
         // Rows that an outer join adds need not satisfy the WHERE conditions on both tables.
-        foreach (var equal in Conjuncts(join["condition"]).Concat(join.Text("join_type") == "INNER" ? _conditions : [])
+        foreach (var equal in Tree.Split(join["condition"]).Concat(join.Text("join_type") == "INNER" ? _conditions : [])
             .Where(condition => condition.Type() == "COMPARE_EQUAL"))
         {
             var (left, right) = (equal["left"]!.AsObject(), equal["right"]!.AsObject());
@@ -90,7 +90,7 @@ internal sealed class JoinedColumns
         var dropsUnmatched = (join.Text("join_type"), join["left"] == table.Node) is ("INNER" or "SEMI", _) or ("LEFT" or "ANTI", false)
             or ("RIGHT", true);
         return dropsUnmatched && _areAllKnown && join.Text("ref_type") == "REGULAR"
-            ? Conjuncts(join["condition"]).Where(condition => IsOnly(table, condition))
+            ? Tree.Split(join["condition"]).Where(condition => IsOnly(table, condition))
             : [];
     }
 
@@ -99,9 +99,6 @@ internal sealed class JoinedColumns
 
     private static IEnumerable<JsonObject> Leaves(JsonObject table) =>
         table.Type() == "JOIN" ? Leaves(table["left"]!.AsObject()).Concat(Leaves(table["right"]!.AsObject())) : [table];
-
-    public static IEnumerable<JsonObject> Conjuncts(JsonNode? condition) =>
-        condition is not JsonObject tree ? [] : tree.Type() == "CONJUNCTION_AND" ? tree.Items("children").SelectMany(Conjuncts) : [tree];
 
     private static ResultColumn? Named(PartitionedTable table, string name) =>
         table.Files.Columns!.FirstOrDefault(column => string.Equals(column.Name, name, StringComparison.OrdinalIgnoreCase));

@@ -88,7 +88,7 @@ internal sealed class KeyedJoin
         for (var i = 0; i < _sides.Count; i++)
             _sides[i].Table.ReplaceIn(copy, QueryTree.Select(_sides[i].Columns.Select(Tree.Column), Tree.Table(StoredTable(i))));
 
-        var left = JoinedColumns.Conjuncts(copy["where_clause"])
+        var left = Tree.Split(copy["where_clause"])
             .Where(condition => !_sides.Any(side => side.Settled.Any(settled => JsonNode.DeepEquals(settled, condition))));
         copy["where_clause"] = Tree.All([.. left.Select(condition => condition.DeepClone())]);
         return copy;

@@ -83,6 +83,11 @@ internal static class Tree
     public static JsonObject? Modifier(this JsonNode query, string type) =>
         query.Items("modifiers").FirstOrDefault(modifier => modifier.Type() == type);
 
+    /// <summary>The conditions that AND connects.</summary>
+    public static IEnumerable<JsonObject> Split(JsonNode? condition) => condition is null ? []
+        : condition.Type() == "CONJUNCTION_AND" ? condition.Items("children").SelectMany(Split)
+        : [condition.AsObject()];
+
     public static JsonObject Column(string name) =>
         new() { ["class"] = "COLUMN_REF", ["type"] = "COLUMN_REF", ["column_names"] = new JsonArray(name) };
 

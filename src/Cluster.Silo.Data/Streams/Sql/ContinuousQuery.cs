@@ -53,6 +53,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     /// <summary>The query of <see cref="UnmatchedEvents"/>, or null.</summary>
     public string? Unmatched { get; init; }
 
+    /// <summary>The copies that must stay as they are, because the plan cannot keep events for later rows; or null.</summary>
+    public KeyedCopies? Fixed { get; init; }
+
     /// <summary>The joined tables, if the final step reads any.</summary>
     private CurrentTables? JoinedAtEnd =>
         plan.Tables.Any(table => plan.Final?.Contains(table.Name, StringComparison.Ordinal) == true) ? Joined : null;
@@ -69,6 +72,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         // The events have been read, so a row that was committed before one of them was written is in the copies.
         await UpdateAsync(Joined, cancellationToken);
+        var used = Fixed?.Stored.Where(copy => plan.Partial.Contains(copy.Name, StringComparison.Ordinal));
+        if (used is not null && await Fixed!.CheckAsync([.. used], mayChange: false, cancellationToken) is { } problem)
+            throw new ClusterException(problem);
+
         return await StepAsync(lines, count, now, MaxBlockBytes, cancellationToken);
     }
 
@@ -92,7 +99,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         var state = epoch.State.ToLookup(segment => segment.Kind == SegmentKind.Waiting);
         var blocks = epoch.Blocks.ToLookup(WaitingEvents.IsBlock);
-        List<SqlSegment> waiting = [.. state[true], .. blocks[true].Select(_waiting.SegmentOf)];
+        List<SqlSegment> waiting = Unmatched is null ? [] : [.. state[true], .. blocks[true].Select(_waiting.SegmentOf)];
         var (matched, late) = (new List<byte[]>(), 0L);
         var maySend = epoch.Shuffle is not { } shuffle || shuffle.Senders.Contains(shuffle.Exchange.Index);
         if (waiting.Count > 0 && maySend && await Joined!.TryUpdateAsync(cancellationToken) is { } stamp)
@@ -108,7 +115,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             throw new MemoryExceededException(
                 $"More than {MaxWaitingBytes >> 20} MiB of its events have no match in {KeyedCopies.NamesOf(plan.Tables)}. "
                 + $"Add their rows, and run ALTER STREAM {settings.Stream} START. "
-                + "If the join is meant to drop them, create the stream again with WHERE key IN (SELECT ...) before the join.");
+                + $"If the query is meant to drop them, first run ALTER STREAM {settings.Stream} SET (wait_for_rows = false).");
         }
 
         var merged = await MergeRowsAsync(

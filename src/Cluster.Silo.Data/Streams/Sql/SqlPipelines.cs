@@ -95,12 +95,15 @@ internal sealed class SqlPipelines(
         }));
         var hasSink = code.Outputs.Any(output => !output.TakesDeadLetters);
         var source = (SqlSource)code.Sources[0].Source;
+        ResultColumn[] columns = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
+        var session = new PlanningSession(planning, newBinder, plan.Folder, cancellationToken);
+        var joined = planner.Follow(tables, plan.Folder);
+        var mayChange = code.IgnoresLaterRows || await UnmatchedEvents.SufficeAsync(plan, columns, session);
         return _queries.GetOrAdd(code, new ContinuousQuery(settings, source, plan, hasSink, workers)
         {
-            Unmatched = await UnmatchedEvents.PlanAsync(
-                plan, [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))],
-                new PlanningSession(planning, newBinder, plan.Folder, cancellationToken)),
-            Joined = planner.Follow(tables, plan.Folder),
+            Unmatched = code.IgnoresLaterRows ? null : await UnmatchedEvents.PlanAsync(plan, columns, session),
+            Joined = joined,
+            Fixed = mayChange ? null : new(tables, joined, workers) { FixedIn = settings.Stream },
         });
     }
 }

@@ -15,6 +15,9 @@ internal sealed class RowStore
 
     public long Count => _tables.Sum(table => table.Count);
 
+    /// <summary>A further remedy for too many rows.</summary>
+    public string Advice { get; init; } = "";
+
     /// <summary>The changes since the last epoch; null while the state is loaded.</summary>
     public RowWriter? Journal { get; private set; } = new();
 
@@ -56,7 +59,7 @@ internal sealed class RowStore
         if (_tables.Sum(table => table.Bytes + (table.Count * RowOverhead)) > MaxBytes)
         {
             throw new MemoryExceededException($"It keeps more than {MaxBytes >> 20:N0} MiB of rows on one silo. "
-                + "Add silos or memory and start it again, or let it keep fewer rows or columns.");
+                + $"Add silos or memory and start it again, or let it keep fewer rows or columns.{Advice}");
         }
     }
 }

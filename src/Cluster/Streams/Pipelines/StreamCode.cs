@@ -42,7 +42,14 @@ internal sealed class StreamCode
             (node.Parts.Layouts, node.Parts.IgnoresKinds) = (StoredTypes.LayoutsOf(piece), piece.IgnoresKinds);
 
         Timelines = new Timelines(this, _nodes);
+        (Sql, IgnoresLaterRows) = (slots?.Sql, slots?.IgnoresLaterRows == true);
     }
+
+    /// <inheritdoc cref="StreamPlan.Sql"/>
+    public string? Sql { get; }
+
+    /// <inheritdoc cref="StreamPlan.IgnoresLaterRows"/>
+    public bool IgnoresLaterRows { get; }
 
     /// <summary>The culture under which the user's code runs.</summary>
     public CultureInfo Culture { get; private init; } = CultureInfo.InvariantCulture;

@@ -53,6 +53,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(31)]
     public PlanCulture? Culture { get; init; }
 
+    /// <summary>Whether a SQL stream joins each event with its tables as they are, and keeps none for a row that comes later.</summary>
+    [Id(32)]
+    public bool IgnoresLaterRows { get; init; }
+
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;
 

@@ -58,7 +58,7 @@ public sealed class StreamOptionTests(StreamSilos silos, PostgresForStreams serv
     [LongFact]
     public async Task Options_ThatDoNotApply_AreRefused()
     {
-        await Sql.RefusesAsync($"CREATE STREAM {Name} WITH (vectors = true) MIRROR {Source}", "It has deletion_vectors and interval");
+        await Sql.RefusesAsync($"CREATE STREAM {Name} WITH (vectors = true) MIRROR {Source}", "It has deletion_vectors, interval and");
         await Sql.RefusesAsync($"CREATE STREAM {Name} WITH (interval = 2 HOURS) MIRROR {Source}", "from 1 SECOND to 1 HOUR");
         await Sql.RefusesAsync($"CREATE STREAM {Name} INTO TABLE t WITH (deletion_vectors = true) AS FROM {Source}", "Only MIRROR and");
     }

@@ -55,7 +55,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         await Sql.BecomesAsync("FROM premature", "north; south; south; west");
         await Sql.RunAsync("DROP STREAM premature");
 
-        Assert.Equal(["region", "north", "south", "south", "west"], await File.ReadAllLinesAsync(output, Token));
+        Assert.Equal("region\nnorth\nsouth\nsouth\nwest\n", await File.ReadAllTextAsync(output, Token));
     }
 
     [LongestFact]
@@ -73,8 +73,15 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
             "SELECT region, n FROM EVENTS JOIN zones USING (k) QUALIFY row_number() OVER (PARTITION BY region ORDER BY n) = 1",
             "SELECT window_start, region, count(*) FROM MINUTES JOIN zones USING (k) GROUP BY ALL",
             "SELECT a.region, b.region AS other, n FROM EVENTS e JOIN zones a USING (k) JOIN zones b ON b.k = e.n % 4",
+            "SELECT n FROM EVENTS WHERE k IN (SELECT k FROM zones) AND n <> 6",
+            "SELECT n FROM EVENTS e JOIN zones USING (k) WHERE EXISTS (FROM zones z WHERE z.k = e.n % 4 + 1)",
+            "SELECT window_start, count(*) FROM MINUTES WHERE k IN (SELECT k FROM zones) GROUP BY ALL",
 
             // These keep rows by key.
+            "SELECT n, region FROM EVENTS LEFT JOIN zones USING (k) WHERE n > 0 AND region LIKE 'z%'",
+            "SELECT n FROM (SELECT n, unnest([0, k]) AS k FROM EVENTS) WHERE (k, 'z' || k) IN (SELECT k, region FROM zones)",
+            "SELECT n FROM EVENTS JOIN zones a USING (k) WHERE EXISTS (FROM zones b WHERE b.k = a.k + length(a.region) - 1)",
+            "SELECT n, region FROM HOPS JOIN zones ON zones.k = 1 + minute(window_start) % 2",
             "SELECT region, median(n)::INT FROM EVENTS JOIN zones USING (k) GROUP BY region",
             "SELECT region, count(*) FROM EVENTS e, unnest([0, e.k, e.k]) u(x) JOIN zones z ON z.k = u.x GROUP BY region",
             "SELECT n, e.k, u.k AS own, z.region FROM EVENTS e, unnest([0, e.n % 4]) u(k) JOIN zones z USING (k) JOIN zones o ON o.k = z.k",
@@ -89,6 +96,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         foreach (var (i, query) in queries.Index())
         {
             var text = query.Replace("MINUTES", "tumble(EVENTS, t, INTERVAL 1 MINUTE, lateness => INTERVAL 1 SECOND)");
+            text = text.Replace("HOPS", "hop(EVENTS, t, INTERVAL 1 MINUTE, INTERVAL 2 MINUTE)");
             await Sql.RunAsync($"CREATE STREAM form{i} AS {text.Replace("EVENTS", $"follow('{file}')")}");
         }
 
@@ -106,6 +114,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
             foreach (var (i, query) in queries.Index())
             {
                 var text = query.Replace("MINUTES", "(SELECT *, t::TIMESTAMP AS window_start FROM EVENTS)");
+                text = text.Replace("HOPS", "(SELECT *, t - to_minutes(unnest([0, 1])) AS window_start FROM EVENTS)");
                 await Sql.BecomesAsync($"FROM form{i}", await Sql.TextAsync(text.Replace("EVENTS", $"read_csv('{file}')")));
             }
         }

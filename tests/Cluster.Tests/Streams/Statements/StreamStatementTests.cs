@@ -37,7 +37,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') JOIN rates FOR SYSTEM_TIME AS OF ts ON true", "ASOF JOIN")]
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') EMIT CHANGES;", "Remove EMIT")]
     [InlineData("CREATE STREAM s AS FROM follow('a.csv') INTO 'b.csv'", "before the query")]
-    [InlineData("ALTER STREAM s RESUME", "START, STOP, SKIP, REFRESH, ADD or REMOVE")]
+    [InlineData("ALTER STREAM s RESUME", "START, STOP, SKIP, REFRESH, ADD, REMOVE or SET")]
     public void Statement_Malformed_SaysWhatIsRight(string text, string remedy) => Assert.Contains(
         remedy, Assert.Throws<SqlFailedException>(() => StreamParser.Parse(Question(text))).Message, StringComparison.Ordinal);
 

@@ -35,12 +35,10 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
         return QueryTree.ToText(copy);
     }
 
-    /// <summary>The conditions that AND connects.</summary>
-    public static IEnumerable<JsonObject> Split(JsonNode? condition) => condition is null ? []
-        : condition.Type() == "CONJUNCTION_AND" ? condition.Items("children").SelectMany(Split)
-        : [condition.AsObject()];
-
     public string NewColumn() => FormattableString.Invariant($"\"cluster {_columns++}\"");
+
+    /// <summary>Whether some rows are those of a joined table that has become a source.</summary>
+    public bool IsFollowed(Relation rows) => rows is Scan scan && tree.Followed.ContainsKey(scan.Source);
 
     /// <summary>The columns of a query that must be able to run by itself.</summary>
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JsonObject query)
@@ -130,6 +128,7 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
             IsEquality = condition.Type() is "COMPARE_EQUAL" or "COMPARE_NOT_DISTINCT_FROM",
             MatchesNull = condition.Type() == "COMPARE_NOT_DISTINCT_FROM",
             Bounds = [.. bounds],
+            Required = [.. UnmatchedEvents.RequiredBy(condition).Select(ColumnOf).OfType<string>()],
         };
     }
 

@@ -6,8 +6,20 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Streams.Sql.Rows;
 
+/// <summary>What becomes of events when a joined table gains their row later.</summary>
+internal enum LaterRows
+{
+    Ignored,
+
+    /// <summary>Events that a join drops wait for their row.</summary>
+    Awaited,
+
+    /// <summary>Those of an inner join wait. The result can change, so the other joins follow their tables.</summary>
+    Followed,
+}
+
 /// <summary>Turns FROM, WHERE and UNION into relations.</summary>
-internal sealed class FromBinder(PlanningSession session, StreamTree tree)
+internal sealed class FromBinder(PlanningSession session, StreamTree tree, LaterRows later)
 {
     private readonly Expressions _expressions = new(session, tree);
 
@@ -29,6 +41,16 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
 
     private static Scope Named(Relation rows, JsonObject table, IEnumerable<ResultColumn> names, IEnumerable<string> columns) =>
         new(rows, [.. names.Zip(columns, (name, column) => new ScopeColumn(PartitionedTable.AliasOf(table), name.Name, column))]);
+
+    /// <summary>Compares a value with the columns of a subquery.</summary>
+    private static IEnumerable<JsonObject> Matches(string comparison, JsonObject value, string[] columns)
+    {
+        var others = Array.ConvertAll(columns, Scope.Reference);
+        var isByColumn = others.Length > 1 && (comparison, value.Text("function_name")) is ("COMPARE_EQUAL", "row");
+        return isByColumn
+            ? value.Items("children").Zip(others, (one, other) => Tree.Compare(comparison, one.DeepClone(), other))
+            : [Tree.Compare(comparison, value, others is [var only] ? only : Tree.Call("row", others))];
+    }
 
     private async Task<Scope> TableAsync(JsonObject table)
     {
@@ -109,18 +131,15 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
 
         List<ScopeColumn> columns = [.. left.Columns, .. right.Columns];
         var visible = new Scope(left.Rows, [.. columns, .. before]);
-        var conditions = await ConditionsAsync(Expressions.Split(join["condition"]).Select(visible.Resolve)
+        var conditions = await ConditionsAsync(Tree.Split(join["condition"]).Select(visible.Resolve)
             .Concat(pairs.Select(
                 pair => Tree.Compare("COMPARE_EQUAL", Scope.Reference(pair.Left.Column), Scope.Reference(pair.Right.Column)))));
         var isSymmetric = kind == "INNER" && !isAsOf;
         var beginsWithConstant = isSymmetric && left.Rows.IsConstant && !right.Rows.IsConstant;
         var isSwapped = kind == "RIGHT" || beginsWithConstant;
         var (outer, inner) = isSwapped ? (right.Rows, left.Rows) : (left.Rows, right.Rows);
-        var joinsTable = inner.IsConstant && tree.HasCopy(join[isSwapped ? "left" : "right"]!);
-        Relation rows = await FollowTableAsync(new(kind == "RIGHT" ? "LEFT" : kind, isAsOf, outer, inner, conditions)
-        {
-            Waits = joinsTable && kind is "INNER" or "SEMI" && outer is { IsAppendOnly: true, IsConstant: false },
-        });
+        Relation rows = await FollowTableAsync(
+            new(kind == "RIGHT" ? "LEFT" : kind, isAsOf, outer, inner, conditions), join[isSwapped ? "left" : "right"]!);
         if (kind is "SEMI" or "ANTI")
             return new(rows, left.Columns);
 
@@ -136,15 +155,21 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
         return new(rows, columns);
     }
 
-    /// <summary>Follows a joined table's changes if the join's rows can change anyway, so that its sink needs nothing more.</summary>
-    private async Task<JoinRelation> FollowTableAsync(JoinRelation join)
+    /// <summary>Follows a joined table's changes if the result can change anyway, so that its sink needs nothing more.</summary>
+    /// <param name="join">The join.</param>
+    /// <param name="inner">The text of its right side.</param>
+    private async Task<JoinRelation> FollowTableAsync(JoinRelation join, JsonNode inner)
     {
-        var givesFinalRows = join.IsAppendOnly || join.Lags.Count > 0;
+        var joinsEvents = join is { IsRowWise: true, Left: { IsAppendOnly: true, IsConstant: false } } && tree.HasCopy(inner);
+        join = join with { LooksUp = joinsEvents && later != LaterRows.Ignored };
+        var expectsUnmatched = joinsEvents && later == LaterRows.Followed && join.Kind != "INNER";
+        var givesFinalRows = (join.IsAppendOnly && !expectsUnmatched) || join.Lags.Count > 0;
         var hasKeys = !join.IsAsOf && join.Compared(condition => condition.IsEquality).Any();
         if (givesFinalRows || !hasKeys || join.IsConstant)
             return join;
 
-        return new(join.Kind, join.IsAsOf, await SideAsync(join.Left), await SideAsync(join.Right), join.Conditions);
+        var (left, right) = (await SideAsync(join.Left), await SideAsync(join.Right));
+        return new(join.Kind, join.IsAsOf, left, right, join.Conditions) { LooksUp = join.LooksUp && right.IsConstant };
 
         async Task<Relation> SideAsync(Relation side) => side is ConstantRows rows ? await tree.TryFollowAsync(rows) ?? side : side;
     }
@@ -162,7 +187,7 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
     private async Task<Relation> WhereAsync(JsonNode? where, Scope scope)
     {
         var rows = scope.Rows;
-        foreach (var condition in Expressions.Split(where))
+        foreach (var condition in Tree.Split(where))
         {
             var test = condition.Type() == "OPERATOR_NOT" ? condition.Items("children").Single() : condition;
             var query = test["subquery"]?["node"]?.AsObject();
@@ -176,20 +201,20 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree)
                         ? column with { NeedsTable = true }
                         : column);
                 var both = new Scope(rows, [.. inner.Columns, .. outer]);
-                var byTime = Expressions.Split(query["where_clause"]).Select(both.Resolve)
+                var byTime = Tree.Split(query["where_clause"]).Select(both.Resolve)
                     .ToLookup(part => CurrentTime.ClockIn(part) is not null);
                 var found = inner.Rows;
                 foreach (var part in byTime[true])
                     found = await _expressions.FilterAsync(found, part);
 
                 rows = await FollowTableAsync(
-                    new(test == condition ? "SEMI" : "ANTI", false, rows, found, await ConditionsAsync(byTime[false])));
+                    new(test == condition ? "SEMI" : "ANTI", false, rows, found, await ConditionsAsync(byTime[false])), query);
             }
-            else if (condition.Text("subquery_type") == "ANY" && tree.HasSource(query!)
-                && await BindAsync(query!) is (var values, [var value]))
+            else if (condition.Text("subquery_type") == "ANY" && (tree.HasSource(query!) || tree.HasCopy(query!)))
             {
-                var match = Tree.Compare(test.Text("comparison_type")!, scope.Resolve(test["child"]!), Scope.Reference(value));
-                rows = await FollowTableAsync(new("SEMI", false, rows, values, await ConditionsAsync([match])));
+                var (values, columns) = await BindAsync(query!);
+                var matches = Matches(test.Text("comparison_type")!, scope.Resolve(test["child"]!), columns);
+                rows = await FollowTableAsync(new("SEMI", false, rows, values, await ConditionsAsync(matches)), query!);
             }
             else
             {

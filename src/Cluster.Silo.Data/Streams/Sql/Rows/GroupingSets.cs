@@ -63,7 +63,7 @@ internal sealed class GroupingSets
     {
         var copy = call.Named("");
         if (_isInput is not null)
-            copy["filter"] = Tree.All([Scope.Reference(_isInput), .. Expressions.Split(call["filter"]).Select(part => part.DeepClone())]);
+            copy["filter"] = Tree.All([Scope.Reference(_isInput), .. Tree.Split(call["filter"]).Select(part => part.DeepClone())]);
 
         return copy;
     }

@@ -14,6 +14,9 @@ internal sealed record Condition(string Sql)
     /// <summary>Whether it is IS NOT DISTINCT FROM.</summary>
     public bool MatchesNull { get; init; }
 
+    /// <summary>Columns that are not NULL in any row that passes.</summary>
+    public string[] Required { get; init; } = [];
+
     /// <summary>Each says that one time column is at most some microseconds after another.</summary>
     public (string Column, string Other, long After)[] Bounds { get; init; } = [];
 
@@ -29,10 +32,13 @@ internal sealed record Condition(string Sql)
 /// <summary>A join whose kind is INNER, LEFT, FULL, SEMI or ANTI.</summary>
 internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Relation Right, Condition[] Conditions) : Relation
 {
-    /// <summary>Whether the left rows are events that wait until a table on the right has a match for them.</summary>
-    public bool Waits { get; init; }
+    /// <summary>Whether the left rows are events, for which a table on the right may gain a match later.</summary>
+    public bool LooksUp { get; init; }
 
-    public override bool HasWaitingJoin => Waits || Left.HasWaitingJoin;
+    /// <summary>Whether the events without a match wait for one.</summary>
+    public bool Waits => LooksUp && Kind is "INNER" or "SEMI";
+
+    public override bool HasWaitingJoin => LooksUp || Left.HasWaitingJoin;
 
     public override IEnumerable<string> Columns => Kind is "SEMI" or "ANTI" ? Left.Columns : Left.Columns.Concat(Right.Columns);
 
@@ -83,6 +89,10 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
         if (Kind != "FULL" && Left.Covers(condition.Sql))
             return With(Left.Where(condition), Right, Conditions);
 
+        // A condition that drops the events without a match makes the join an inner one, where they wait.
+        if (LooksUp && Kind == "LEFT" && condition.Required.Intersect(Right.Columns).Any())
+            return new JoinRelation("INNER", IsAsOf, Left, Right, Conditions) { LooksUp = true }.Where(condition);
+
         var takesCondition = IsInner && (!IsRowWise || FindsMatch(condition));
         if (!takesCondition)
             return base.Where(condition);
@@ -93,16 +103,16 @@ internal sealed record JoinRelation(string Kind, bool IsAsOf, Relation Left, Rel
         return condition.ReadsClock ? base.Where(condition) : With(Left, Right, [.. Conditions, condition]);
     }
 
+    /// <summary>A copy made by <c>with</c> would keep the old <see cref="Lags"/>.</summary>
+    public JoinRelation With(Relation left, Relation right, Condition[] conditions) =>
+        new(Kind, IsAsOf, left, right, conditions) { LooksUp = LooksUp };
+
     /// <summary>Whether a condition of WHERE says which row an event waits for, as it does after a comma.</summary>
     private bool FindsMatch(Condition condition)
     {
         var isJoinCondition = condition.IsEquality || Conditions is [];
         return Waits && isJoinCondition && !Right.Covers(condition.Sql);
     }
-
-    /// <summary>A copy made by <c>with</c> would keep the old <see cref="Lags"/>.</summary>
-    private JoinRelation With(Relation left, Relation right, Condition[] conditions) =>
-        new(Kind, IsAsOf, left, right, conditions) { Waits = Waits };
 
     /// <summary>A side's rows are reached by their own changes, and by those of the other side within the bounds.</summary>
     private Dictionary<string, long> LagsOf(Relation side, Relation other, Dictionary<string, long> otherLags) => (

@@ -15,6 +15,13 @@ internal sealed class KeyedCopies(IReadOnlyList<JoinedTable> stored, CurrentTabl
 
     public CurrentTables Current => current;
 
+    /// <summary>The stream's name if no step may join other rows than the stored ones, as in some plans that 0.5.0 stored.</summary>
+    public string? FixedIn { get; init; }
+
+    /// <summary>The remedy for a stream that <see cref="FixedIn"/> names.</summary>
+    public static string RemedyFor(string stream) =>
+        $"Create it again, so that its events wait for their rows. Or run ALTER STREAM {stream} SET (wait_for_rows = false).";
+
     public static string NamesOf(IEnumerable<JoinedTable> copies) => string.Join(", ", copies.SelectMany(copy => copy.Origins).Distinct());
 
     /// <summary>Updates <see cref="Current"/>, and returns why a step cannot run now, or null.</summary>
@@ -26,10 +33,14 @@ internal sealed class KeyedCopies(IReadOnlyList<JoinedTable> stored, CurrentTabl
         try
         {
             var now = used.Count == 0 ? current.Last : await current.UpdateAsync(stop);
-            foreach (var copy in mayChange || now.Stamp is null ? [] : used)
+            var mayDiffer = mayChange && FixedIn is null;
+            foreach (var copy in mayDiffer || now.Stamp is null ? [] : used)
             {
                 if (await DiffersAsync(copy, now, stop))
-                    return $"The rows of {NamesOf([copy])} have changed since the stream was created. Create it again. {Remedy}";
+                {
+                    return $"The rows of {NamesOf([copy])} have changed since the stream was created. "
+                        + (FixedIn is null ? $"Create it again. {Remedy}" : RemedyFor(FixedIn));
+                }
             }
 
             return null;

@@ -25,7 +25,7 @@ internal abstract partial record Relation
 
     public virtual bool HasAtMostOneRow => false;
 
-    /// <summary>Whether a condition could reach a join that <see cref="JoinRelation.Waits"/>, and decide which events wait there.</summary>
+    /// <summary>Whether a condition could reach a join that <see cref="JoinRelation.LooksUp"/>, and decide which events wait.</summary>
     public virtual bool HasWaitingJoin => false;
 
     /// <summary>The watermark after which a row is final, or null.</summary>
@@ -121,6 +121,12 @@ internal sealed record Projection(Relation Input, Dictionary<string, string> Val
     public override Dictionary<string, long> Lags => NewLags.UnionBy(Input.Lags, lag => lag.Key).ToDictionary();
 
     public override bool HasAtMostOneRow => Input.HasAtMostOneRow && Unnested.Length == 0;
+}
+
+/// <summary>Aggregates the rows that a step has at once, so that fewer leave it. A later step must merge the results.</summary>
+internal sealed record BatchTotals(Relation Input, string[] Keys, Dictionary<string, string> Values) : RowWise(Input)
+{
+    public override IEnumerable<string> Columns => Keys.Concat(Values.Keys);
 }
 
 /// <summary>UNION ALL. Both sides define the columns in <paramref name="Names"/>.</summary>

@@ -32,6 +32,10 @@ internal sealed class RelationSteps(StepWriter writer, bool hasKeep)
                 var items = used.Union(projection.Unnested).Select(name => $"{projection.Values.GetValueOrDefault(name, name)} AS {name}")
                     .ToList();
                 return (await OpenAsync(projection.Input, items)).ConvertAll(step => step.Select(items));
+            case BatchTotals totals:
+                var values = totals.Keys.Concat(used.Except(totals.Keys).Select(name => $"{totals.Values[name]} AS {name}")).ToList();
+                return (await OpenAsync(totals.Input, values))
+                    .ConvertAll(step => step.Select(values, StepWriter.Clause("GROUP BY", totals.Keys.Append(Tag))));
             case Union union:
                 return [.. await OpenAsync(union.Left, used), .. await OpenAsync(union.Right, used)];
             case JoinRelation join:

@@ -14,7 +14,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql.Rows;
 
 /// <summary>Turns a <see cref="RowQuery"/> into an ordinary stream, and runs its steps in DuckDB.</summary>
-internal sealed class RowPipelines(StreamServices services, ScriptWorkers workers, StreamPlanner planner) : IStepRunners
+internal sealed class RowPipelines(StreamServices services, ScriptWorkers workers, StreamPlanner planner, StoredJoins earlier)
+    : IStepRunners
 {
     private const long MaxOutputBytes = 512 << 20;
 
@@ -57,6 +58,7 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             JsonSerializer.Deserialize<ContinuousPlan>(plan.Sources[source].Reading!)!, hasSink: false, workers)
         {
             Joined = (await CopiesAsync(code, stop)).Current,
+            Fixed = await CopiesAsync(code, stop) is { FixedIn: not null } copies ? copies : null,
             MaxBlockBytes = MaxOutputBytes / 4,
         };
     }
@@ -147,12 +149,14 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             return known;
 
         var (stream, plan, _) = SettingsOf(code);
-        var (tables, folder) = plan.Origins is null
-            ? new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "")
-            : JsonSerializer.Deserialize<CopyOrigins>(plan.Origins)!;
+        var isFixed = plan is { Origins: null, Copies.Count: > 0 } && !code.IgnoresLaterRows;
+        var (tables, folder) = plan.Origins is not null ? JsonSerializer.Deserialize<CopyOrigins>(plan.Origins)!
+            : isFixed ? new(await earlier.FindAsync(stream, code.Sql!, plan.Copies.Keys, stop), "")
+            : new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "");
         var stored = await Task.WhenAll(
             tables.Select(async table => table with { Rows = await services.Documents(stream, stop).ReadAsync(plan.Copies[table.Name]) }));
-        return _copies.GetOrAdd(code, new KeyedCopies(stored, planner.Follow(stored, folder), workers));
+        var copies = new KeyedCopies(stored, planner.Follow(stored, folder), workers) { FixedIn = isFixed ? stream : null };
+        return _copies.GetOrAdd(code, copies);
     }
 
     /// <summary>The copies without their rows, and the folder of their relative paths.</summary>

@@ -27,9 +27,10 @@ internal static class RowPlanner
     /// <param name="sources">The sources. One that is used twice is listed twice.</param>
     /// <param name="keys">The columns that must identify a row of the result.</param>
     /// <param name="hasKeep">Whether events expire.</param>
+    /// <param name="waitsForRows">Whether a row that a table gains later meets the events that had no match.</param>
     /// <exception cref="TableException">The query is wrong, or no stream can keep its result up to date.</exception>
     public static async Task<RowQuery> PlanAsync(
-        PlanningSession session, string query, IReadOnlyList<FollowedSource> sources, string[] keys, bool hasKeep)
+        PlanningSession session, string query, IReadOnlyList<FollowedSource> sources, string[] keys, bool hasKeep, bool waitsForRows)
     {
         var tree = new StreamTree(session, sources);
         await tree.ParseAsync(query);
@@ -38,7 +39,11 @@ internal static class RowPlanner
         if (tree.Root["modifiers"] is JsonArray and [{ } only] && only.Type() == "ORDER_MODIFIER" && SelectBinder.OnlyFilters(tree.Root))
             throw Refusal.Of("it sorts all rows of the stream", "Add LIMIT, or sort when you query the view.");
 
-        var (rows, outputs) = await new FromBinder(session, tree).BindAsync(tree.Root);
+        var (rows, outputs) = await BindAsync(waitsForRows ? LaterRows.Awaited : LaterRows.Ignored);
+        var mayFollow = waitsForRows && !hasKeep && tree.Copies.Count > 0;
+        if (mayFollow && rows is { IsAppendOnly: false, FinalAt: null })
+            (rows, outputs) = await BindAsync(LaterRows.Followed);
+
         var writer = new StepWriter(session);
         var (steps, time) = (new RelationSteps(writer, hasKeep), rows.IsAppendOnly ? null : rows.FinalAt);
         var last = await steps.OpenAsync(rows, [.. outputs, time]);
@@ -61,6 +66,8 @@ internal static class RowPlanner
             IsAppendOnly = rows.IsAppendOnly,
         };
         return new(plan, [.. inputs.Select(input => input.Node)], columns, tree.Copies, steps.KeepsEvents);
+
+        Task<(Relation, string[])> BindAsync(LaterRows later) => new FromBinder(session, tree, later).BindAsync(tree.Root);
     }
 
     /// <summary>Describes a source, or the tables of one database, now that the used columns are known.</summary>

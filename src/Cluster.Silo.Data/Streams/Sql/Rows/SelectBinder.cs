@@ -136,8 +136,9 @@ internal sealed class SelectBinder(Expressions expressions, JsonObject query, Sc
         }
 
         _values = _values.ConvertAll(value => Replace(value, computed, aliases));
-        _rows = groupings.Count == 0 ? sets.Aggregate([.. aggregates]) : new Projection(sets.Aggregate([.. aggregates]), groupings);
-        foreach (var part in Expressions.Split(having is null ? null : Replace(having, computed, aliases)))
+        _rows = new EarlyTotals(expressions).Of(sets.Aggregate([.. aggregates]));
+        _rows = groupings.Count == 0 ? _rows : new Projection(_rows, groupings);
+        foreach (var part in Tree.Split(having is null ? null : Replace(having, computed, aliases)))
             _rows = await expressions.FilterAsync(_rows, part);
     }
 

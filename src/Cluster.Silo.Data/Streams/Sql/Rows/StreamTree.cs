@@ -26,6 +26,9 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
     /// <summary>The original table function for each SELECT that replaced one.</summary>
     public Dictionary<JsonObject, JsonObject> WindowCalls { get; } = [];
 
+    public static bool IsSource(JsonNode? call) =>
+        FollowCall.Functions.Contains(call.Text("function_name"), StringComparer.OrdinalIgnoreCase);
+
     public FollowedSource? SourceOf(JsonObject table) => sources.FirstOrDefault(source => source.Name == table.Text("table_name"));
 
     public bool HasSource(JsonNode node) => node.Nodes().Any(table => SourceOf(table) is not null);
@@ -79,9 +82,6 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
         Copies = await new JoinedTables(session).CopyAsync(Root);
     }
-
-    private static bool IsSource(JsonNode? call) =>
-        FollowCall.Functions.Contains(call.Text("function_name"), StringComparer.OrdinalIgnoreCase);
 
     private static bool IsWindow(JsonNode? call) => WindowFunctions.Contains(call.Text("function_name"));
 

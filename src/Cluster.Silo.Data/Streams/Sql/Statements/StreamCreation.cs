@@ -45,7 +45,7 @@ internal sealed class StreamCreation(
         var letters = create.DeadLetters is null ? null : SqlSinks.Typed<DeadLetter>(create.DeadLetters);
         var plan = await RefusingAsync(prepared.PlanAsync(letters)) with { Interval = create.Options.Interval };
         plan = plan with { Life = attempt.Order.Id, Revision = attempt.Id, Sql = attempt.Order.Question.Text, Warning = prepared.Warning };
-        plan = await StoreAsync(plan, stop);
+        plan = await StoreAsync(plan with { IgnoresLaterRows = !create.Options.WaitsForRows }, stop);
         if (plan.Life == attempt.Order.Id)
             await OwnTablesAsync(plan, create.Sink, stop);
 

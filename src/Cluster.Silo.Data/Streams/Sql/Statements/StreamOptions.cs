@@ -2,7 +2,7 @@ using Cluster.Silo.Sql.Statements;
 
 namespace Cluster.Silo.Streams.Sql.Statements;
 
-/// <summary>The WITH clause of a stream that keeps copies or a keyed table.</summary>
+/// <summary>The WITH clause of a stream.</summary>
 /// <param name="DeletionVectors">Whether the tables mark replaced rows instead of rewriting their files.</param>
 /// <param name="Interval">The time between commits, or null for the default.</param>
 /// <param name="Prefix">The beginning of the names of a mirror's copies.</param>
@@ -11,6 +11,9 @@ internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Int
     private const int MaxPrefixLength = 32;
 
     private static readonly TimeSpan MaxInterval = TimeSpan.FromHours(1);
+
+    /// <summary>Whether a row that a joined table gains later still meets the events that had no match.</summary>
+    public bool WaitsForRows { get; init; } = true;
 
     /// <summary>Reads the clause, if it comes next.</summary>
     public static StreamOptions Parse(StatementReader reader, bool hasKeyedTable)
@@ -28,15 +31,19 @@ internal sealed record StreamOptions(bool DeletionVectors = false, TimeSpan? Int
                 "DELETION_VECTORS" => options with { DeletionVectors = FollowCall.Flag(reader) },
                 "INTERVAL" => options with { Interval = IntervalOf(reader) },
                 "PREFIX" => options with { Prefix = PrefixOf(reader) },
-                _ => throw reader.Error($"A stream has no option {name}. It has deletion_vectors and interval, and MIRROR has prefix."),
+                "WAIT_FOR_ROWS" => options with { WaitsForRows = FollowCall.Flag(reader) },
+                _ => throw reader.Error(
+                    $"A stream has no option {name}. It has deletion_vectors, interval and wait_for_rows, and MIRROR has prefix."),
             };
         });
         if (options.Prefix is not "" && !reader.Sees("MIRROR"))
             throw reader.Error("Only MIRROR has a prefix. Give the table's whole name after INTO TABLE.");
 
-        return hasKeyedTable || reader.Sees("MIRROR")
+        var isForTables = options.DeletionVectors || options.Interval is not null;
+        var hasTables = hasKeyedTable || reader.Sees("MIRROR");
+        return hasTables || !isForTables
             ? options
-            : throw reader.Error("Only MIRROR and INTO TABLE ... KEY have options. Remove WITH (...).");
+            : throw reader.Error("Only MIRROR and INTO TABLE ... KEY have deletion_vectors and interval. Remove that option.");
     }
 
     private static string PrefixOf(StatementReader reader) =>

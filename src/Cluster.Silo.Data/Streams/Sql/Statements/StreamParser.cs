@@ -59,6 +59,9 @@ internal sealed record AddCopies(string Name, SqlSource[] Sources, string?[] Nam
 
 internal sealed record RemoveCopies(string Name, string[] Tables) : StreamOrder(Name);
 
+/// <summary>Turns the option <c>wait_for_rows</c> off. Events that were dropped meanwhile would be missing if it came back.</summary>
+internal sealed record StopWaiting(string Name) : StreamOrder(Name);
+
 internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 
 /// <summary>Parses CREATE, ALTER and DROP STREAM, except for the query.</summary>
@@ -116,7 +119,8 @@ internal static class StreamParser
         : reader.Take("REFRESH") ? new RefreshTables(name, reader.IsAtEnd ? [] : TableNames(reader))
         : reader.Take("REMOVE") ? new RemoveCopies(name, TableNames(reader))
         : reader.Take("ADD") ? Copies(reader, name)
-        : throw reader.Expected("START, STOP, SKIP, REFRESH, ADD or REMOVE");
+        : reader.Take("SET", "(", "wait_for_rows", "=", "false", ")") ? new StopWaiting(name)
+        : throw reader.Expected("START, STOP, SKIP, REFRESH, ADD, REMOVE or SET (wait_for_rows = false)");
 
     private static string[] TableNames(StatementReader reader)
     {

@@ -84,16 +84,12 @@ internal sealed class StreamPreparation(
         CreateStream create, List<FollowedSource> sources, StatementAttempt attempt, CancellationToken stop)
     {
         var session = new PlanningSession(workers, newBinder, create.Query.Folder, stop);
-        var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only, stop) : null;
-        var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
-        var keyed = merged is null
-            ? await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero)
-            : null;
+        var (merged, keyed) = await ChoosePlanAsync(create, sources, session, stop);
         attempt.Warnings.AddRange(merged?.Warnings ?? session.Warnings);
         if (keyed is { KeepsEvents: true })
         {
-            attempt.Warnings.Add(
-                "The stream keeps each event in memory. To free them, use KEEP, or watermarks with windows or time bounds.");
+            attempt.Warnings.Add("The stream keeps each event in memory. To free them, use KEEP, or watermarks with windows or time bounds."
+                + (keyed.Copies.Count > 0 && create.Options.WaitsForRows ? $" {RowPlan.WithoutWaiting}" : ""));
         }
 
         // A plan that keeps rows checks KEY while it runs.
@@ -127,16 +123,36 @@ internal sealed class StreamPreparation(
         }
     }
 
-    /// <summary>Returns null if the query's partial results cannot be merged, KEEP has to remove their keys, or rows must wait.</summary>
+    private async Task<(ContinuousPlan? Merged, RowQuery? Keyed)> ChoosePlanAsync(
+        CreateStream create, List<FollowedSource> sources, PlanningSession session, CancellationToken stop)
+    {
+        var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only, stop) : null;
+        var waits = create.Options.WaitsForRows;
+        if (merged is not null && (!waits || await SufficesAsync(merged)))
+            return (merged, null);
+
+        try
+        {
+            var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
+            return (null, await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero, waits));
+        }
+        catch (TableException e) when (merged is not null && Refusal.Is(e))
+        {
+            throw new TableException($"{e.Message} {RowPlan.WithoutWaiting}");
+        }
+
+        Task<bool> SufficesAsync(ContinuousPlan plan) =>
+            UnmatchedEvents.SufficeAsync(plan, sources[0].Columns, new PlanningSession(workers, newBinder, plan.Folder, stop));
+    }
+
+    /// <summary>Returns null if the query's partial results cannot be merged, or KEEP has to remove their keys.</summary>
     private async Task<ContinuousPlan?> TryPlanMergingAsync(CreateStream create, FollowedSource source, CancellationToken stop)
     {
         try
         {
             IReadOnlyList<ResultColumn> given = source.Columns;
             var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(given), stop);
-            var session = new PlanningSession(workers, newBinder, plan.Folder, stop);
-            var allowsKeep = create.Keep is null || plan.IsAppendOnly;
-            return allowsKeep && await UnmatchedEvents.SufficeAsync(plan, given, session) ? plan : null;
+            return create.Keep is null || plan.IsAppendOnly ? plan : null;
         }
         catch (TableException e) when (Refusal.Is(e))
         {

@@ -75,11 +75,11 @@ internal sealed class StreamStatements(
             return await mirrors.RunAsync(order, plan, attempt, stop);
 
         var (name, grain) = (plan.Name, grains.GetGrain<IStreamGrain>(plan.Name));
-        if (order is StartStream && plan.Sql is null)
-            throw new SqlFailedException($"A program started the stream {name}. Resume it with StartAsync from that program.");
+        if (order is StartStream or StopWaiting && plan.Sql is null)
+            throw new SqlFailedException($"A program started the stream {name}. Change or resume it with StartAsync from that program.");
 
         // A second attempt could drop a new stream of the same name, or skip a second event.
-        await attempt.WaitForPermitAsync(isIdempotent: order is StartStream or StopStream, stop);
+        await attempt.WaitForPermitAsync(isIdempotent: order is StartStream or StopStream or StopWaiting, stop);
         switch (order)
         {
             case StartStream:
@@ -89,6 +89,11 @@ internal sealed class StreamStatements(
             case StopStream:
                 await UntilAsync(() => grain.StopAsync(null, stop));
                 return $"The stream {name} is stopped.";
+            case StopWaiting:
+                var next = plan with { IgnoresLaterRows = true, Revision = attempt.Id };
+                return await finder.RepeatAsync(() => grain.ReviseAsync(plan.Revision, next, stop), stop)
+                    ? $"The stream {name} now drops the events that have no match, also those that were waiting."
+                    : throw new SqlFailedException($"Another statement changed or dropped the stream {name} at the same time. Try again.");
             case SkipEvent:
                 return await grain.SkipAsync(null, stop) is { } letter
                     ? $"Skipped {BadEvents.Describe(letter)}"

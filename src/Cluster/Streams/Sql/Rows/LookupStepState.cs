@@ -16,6 +16,9 @@ internal sealed class LookupStepState(RowPlan plan, RowStep step, RowStore store
 
     protected override void Begin(RowTable[] changes, RowEpoch epoch)
     {
+        if (epoch.IgnoresLaterRows)
+            _waiting.AddAll([.. _waiting.All], -1);
+
         if (_expiry != RowExpiry.Forget)
             return;
 
@@ -38,7 +41,7 @@ internal sealed class LookupStepState(RowPlan plan, RowStep step, RowStore store
         foreach (var (tag, (row, isNew)) in keys.SelectMany(key => RowsOf(key, changes)).ToList().Index())
         {
             epoch.Changes[Step.Output].AddAll(matches[tag].Select(match => match with { Count = row.Count }));
-            if (isNew != matches.Contains(tag))
+            if (isNew != matches.Contains(tag) && !epoch.IgnoresLaterRows)
                 _waiting.Add(isNew ? row : row.Negate());
         }
     }

@@ -13,6 +13,10 @@ namespace Cluster.Streams.Pipelines;
 /// <param name="Sources">One for each input of the operator.</param>
 internal sealed record RowPlan(RowTablePlan[] Tables, RowStep[] Steps, RowSource[] Sources)
 {
+    /// <summary>The remedy if a stream keeps too much for the rows that its tables may gain.</summary>
+    public const string WithoutWaiting =
+        "To join each event only with the rows that a table has at that time, create the stream WITH (wait_for_rows = false).";
+
     /// <summary>The result's columns, as <see cref="ViewRows.Columns"/> has them.</summary>
     public string Columns { get; init; } = "";
 

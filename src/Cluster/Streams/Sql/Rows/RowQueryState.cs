@@ -11,7 +11,7 @@ internal sealed class RowQueryState : OperatorState, ISqlState
 {
     private readonly RowQueryNode _node;
     private readonly RowPlan _plan;
-    private readonly RowStore _store = new();
+    private readonly RowStore _store;
     private readonly StoredRows _started;
     private readonly SourceTables _sources;
     private readonly StepState[] _steps;
@@ -33,7 +33,9 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     public RowQueryState(RowQueryNode node, long epoch)
         : base(epoch)
     {
-        (_node, _plan, _started) = (node, node.Settings.Plan, _store.NewTable());
+        (_node, _plan) = (node, node.Settings.Plan);
+        _store = new() { Advice = _plan.Copies.Count > 0 ? $" {RowPlan.WithoutWaiting}" : "" };
+        _started = _store.NewTable();
         _sources = new(_plan, [.. _plan.Sources.SelectMany(source => source.Tables).Where(table => _plan.Tables[table].Keys > 0)], _store);
         _steps = Array.ConvertAll(_plan.Steps, step => StepState.Of(_plan, step, _store));
         _result = new(node.Settings, _store);
@@ -133,7 +135,10 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     {
         var now = _flow.Run.Clock();
         var keptUntil = _node.Settings.Keep is { } keep ? MicrosOf(now + keep.Ticks) : 0;
-        return new(Array.ConvertAll(_plan.Tables, _ => new RowTable()), MicrosOf(now), keptUntil, isFirst);
+        return new(Array.ConvertAll(_plan.Tables, _ => new RowTable()), MicrosOf(now), keptUntil, isFirst)
+        {
+            IgnoresLaterRows = _flow.Code.IgnoresLaterRows,
+        };
     }
 
     /// <summary>Runs outside the silo's lock. Meanwhile, only <see cref="Snapshot"/> reads state, which this does not change.</summary>

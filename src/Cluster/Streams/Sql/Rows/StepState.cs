@@ -140,6 +140,9 @@ internal sealed record RowEpoch(RowTable[] Changes, long Now, long KeptUntil, bo
     /// <summary>Whether the joined tables have changed since the steps last ran without an error.</summary>
     public bool HasNewTables { get; init; }
 
+    /// <inheritdoc cref="StreamPlan.IgnoresLaterRows"/>
+    public bool IgnoresLaterRows { get; init; }
+
     /// <summary>Makes <see cref="KeptUntil"/> the time of the rows that some changes add.</summary>
     public void StampArrivals(RowTable changes) => changes.AddAll(changes.Take().Select(row =>
         row.Count < 0 ? row : row with { Row = TextValues.Prepend(KeptUntil, TextValues.Skip(row.Row)) }));
