@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Tables;
@@ -13,7 +14,7 @@ namespace Cluster.Silo.Backup;
 /// </summary>
 internal sealed class FrozenReplicas(
     ILocalSiloDetails local, ReplicaStorage storage, ConvergentReplicas convergent, DeltaTables tables, MessageLimit limit,
-    TimeProvider time)
+    MemoryWatch memory, TimeProvider time)
 {
     /// <summary>How long responses are held unless the coordinator renews the hold.</summary>
     public static readonly TimeSpan HoldFor = TimeSpan.FromSeconds(3);
@@ -33,7 +34,8 @@ internal sealed class FrozenReplicas(
     public async Task<BackupHostStatus> FreezeAsync(Guid id)
     {
         var cut = new Cut(time.CreateTimer(_ => Release(id, isUnbroken: false), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan),
-            time.CreateTimer(_ => Drop(id), null, KeepFor, Timeout.InfiniteTimeSpan));
+            time.CreateTimer(_ => Drop(id), null, KeepFor, Timeout.InfiniteTimeSpan),
+            memory.Watch("backup", "It keeps the registers that are overwritten while it runs. Write it to a faster place"));
         lock (_gate)
         {
             _cuts[id] = cut;
@@ -44,6 +46,7 @@ internal sealed class FrozenReplicas(
         cut.Epochs = storage.Replicas.Epochs;
         var status = await DescribeAsync();
         cut.Shards = [.. Enumerable.Range(0, RegisterShards.Durable).Select(Freeze)];
+        _ = cut.Work.Exceeded.ContinueWith(_ => cut.Shards = null, TaskScheduler.Default);
         return status;
     }
 
@@ -73,8 +76,13 @@ internal sealed class FrozenReplicas(
     /// </summary>
     public byte[] Read(Guid id, int shard, bool isHolder, int offset)
     {
-        if (_cuts.GetValueOrDefault(id) is not { Shards: { } shards } cut)
-            throw new ClusterException($"{local.Name} has lost contact with the silo that reads its registers. Try again.");
+        var cut = _cuts.GetValueOrDefault(id);
+        if (cut is not { Shards: { } shards, Work.Error: null })
+        {
+            throw new ClusterException(
+                cut?.Work.Error ?? $"{local.Name} has lost contact with the silo that reads its registers. Try again.");
+        }
+
         if (offset == 0)
             cut.Encoded = ShardContent.Encode(isHolder ? shards[shard] : shards[shard] with { Registers = [], Floor = 0 });
         return cut.Encoded.Slice(offset, Math.Min(cut.Encoded.Length - offset, limit.PieceBytes)).ToArray();
@@ -90,6 +98,7 @@ internal sealed class FrozenReplicas(
                 return;
             cut.Hold.Dispose();
             cut.Life.Dispose();
+            cut.Work.Dispose();
         }
     }
 
@@ -137,11 +146,13 @@ internal sealed class FrozenReplicas(
         }
     }
 
-    private sealed class Cut(ITimer hold, ITimer life)
+    private sealed class Cut(ITimer hold, ITimer life, MemoryWatch.WatchedWork work)
     {
         public ITimer Hold => hold;
 
         public ITimer Life => life;
+
+        public MemoryWatch.WatchedWork Work => work;
 
         public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -1,5 +1,6 @@
 using Cluster.Sagas;
 using Cluster.Silo.Backup;
+using Cluster.Silo.Compute;
 using Cluster.Tests.Transactions;
 using Cluster.Transactions;
 using Microsoft.Extensions.DependencyInjection;
@@ -38,6 +39,22 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output) : IDisposable
 
         // If the write had not waited for the lease to expire, the cut would still be considered consistent.
         Assert.False(frozen.Keep(cut, TimeSpan.Zero));
+    }
+
+    [LongFact]
+    public async Task Cut_WhileTheHeapFills_FailsItsBackupWithTheReason()
+    {
+        await using var cluster = await RestartingCluster.StartAsync(1);
+        var services = cluster.Silos["silo-1"].Services;
+        var (frozen, cut) = (services.GetRequiredService<FrozenReplicas>(), Guid.NewGuid());
+        await frozen.FreezeAsync(cut);
+        Assert.NotEmpty(frozen.Read(cut, shard: 0, isHolder: true, offset: 0));
+
+        services.GetRequiredService<MemoryWatch>().Judge(live: 2 * MemoryShares.Current.Heap);
+
+        var failure = Assert.Throws<ClusterException>(() => frozen.Read(cut, shard: 1, isHolder: true, offset: 0));
+        Assert.StartsWith("The backup ran out of memory on silo-1.", failure.Message, StringComparison.Ordinal);
+        frozen.Drop(cut);
     }
 
     private async Task RunAsync(int backups)
