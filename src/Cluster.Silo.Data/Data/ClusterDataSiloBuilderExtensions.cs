@@ -33,9 +33,7 @@ public static class ClusterDataSiloBuilderExtensions
         builder.AddClusterFiles();
         services.AddSingleton<WorkerSet>();
         services.AddSingleton(provider => new MemoryWatch(provider.GetRequiredService<ILocalSiloDetails>().Name, MemoryShares.Current));
-        services.AddSingleton<WorkFolder>();
-        services.AddSingleton<BlockMemory>();
-        services.AddSingleton<BlockStore>();
+        BlockStore.AddTo(services);
         services.AddSingleton<KeyTablePool>();
         services.AddSingleton<DataTelemetry>();
         services.AddSingleton<SiloCalls<IPartitionHost>>();

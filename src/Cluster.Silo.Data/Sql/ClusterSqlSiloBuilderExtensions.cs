@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Silo;
+using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
@@ -26,6 +27,7 @@ public static class ClusterSqlSiloBuilderExtensions
 
         var services = builder.Services;
         builder.AddClusterFiles();
+        BlockStore.AddTo(services);
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();
         services.AddSingleton<SiloCalls<ISqlPartHost>>();

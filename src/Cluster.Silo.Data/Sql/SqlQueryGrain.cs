@@ -1,5 +1,6 @@
 using Cluster.Formats;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Stores;
 using Cluster.Sql;
@@ -8,15 +9,16 @@ namespace Cluster.Silo.Sql;
 
 /// <summary>Runs a client's queries on this silo, each for as long as the client polls for its result.</summary>
 [GrainType("sqlquery")]
-internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
+internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, BlockStore blocks, TimeProvider time)
+    : Grain, ISqlQueryGrain, IDisposable
 {
     /// <summary>How long a result is kept, so that later or retried calls do not restart the query.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
 
     /// <summary>The maximum bytes of a result per message.</summary>
-    private const int PieceBytes = 16 << 20;
+    private const int PieceBytes = 4 << 20;
 
-    private AttendedWork<SqlAnswer>? _query;
+    private AttendedWork<Result>? _query;
     private long _number;
     private IGrainTimer? _forgetting;
 
@@ -31,7 +33,8 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
             _number = question.Number;
         }
 
-        var query = _query ??= new AttendedWork<SqlAnswer>(stop => AnswerAsync(question, stop), time);
+        var query = _query ??= new AttendedWork<Result>(async stop => Keep(await AnswerAsync(question, stop), stop), time);
+        RememberFor(AttendedWork<Result>.Abandoned);
         if (!await query.EndsWithinAsync(wait, cancellationToken) || query != _query)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -45,20 +48,27 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
             return null;
         }
 
-        RememberForNow();
-        var answer = await query.Result;
-        return answer.Table is { Length: > PieceBytes } table
-            ? answer with { Table = table[..PieceBytes], Bytes = table.Length }
-            : answer;
+        RememberFor(Remembered);
+        return (await query.Result).First;
     }
 
     public async Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken)
     {
-        if (number != _number || _query?.Result is not { IsCompletedSuccessfully: true } result || (await result).Table is not { } table)
+        if (number != _number || _query is not { Result.IsCompletedSuccessfully: true } query)
             return null;
 
-        RememberForNow();
-        return table[from..Math.Min(table.Length, from + PieceBytes)];
+        RememberFor(Remembered);
+        await query.EndsWithinAsync(TimeSpan.Zero, cancellationToken);
+        try
+        {
+            return await (await query.Result).Rest!.ReadAsync(0, (from / PieceBytes) - 1, cancellationToken);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The client was silent for too long. Its next call restarts the query.
+            Forget();
+            return null;
+        }
     }
 
     public Task CancelAsync(CancellationToken cancellationToken)
@@ -85,13 +95,36 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
         return await runner.RunAsync(question, stop);
     }
 
+    /// <summary>Keeps a large result within the silo's budget, and the rest on disk, because many clients may be reading theirs.</summary>
+    private Result Keep(SqlAnswer answer, CancellationToken forgotten)
+    {
+        if (answer.Table is not { Length: > PieceBytes } table)
+            return new(answer, null);
+
+        var rest = blocks.Create(segments: 1);
+        try
+        {
+            for (var from = PieceBytes; from < table.Length; from += PieceBytes)
+                rest.Append(0, table.AsSpan(from, Math.Min(PieceBytes, table.Length - from)));
+        }
+        catch (IOException e)
+        {
+            rest.Dispose();
+            var error = $"The result has {table.Length >> 20:N0} MiB, and the work folder of {answer.Silo} cannot take it. {e.Message}";
+            return new(new(null, error), null);
+        }
+
+        forgotten.Register(rest.Dispose);
+        return new(answer with { Table = table[..PieceBytes], Bytes = table.Length }, rest);
+    }
+
     private void Forget()
     {
         _query?.Dispose();
         _query = null;
     }
 
-    private void RememberForNow()
+    private void RememberFor(TimeSpan duration)
     {
         _forgetting ??= this.RegisterGrainTimer(_ =>
         {
@@ -100,7 +133,10 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
                 Forget();
 
             return Task.CompletedTask;
-        }, Remembered, Timeout.InfiniteTimeSpan);
-        _forgetting.Change(Remembered, Timeout.InfiniteTimeSpan);
+        }, duration, Timeout.InfiniteTimeSpan);
+        _forgetting.Change(duration, Timeout.InfiniteTimeSpan);
     }
+
+    /// <summary>An answer with the first piece of its table, and the other pieces if there are any.</summary>
+    private sealed record Result(SqlAnswer First, SegmentSet? Rest);
 }

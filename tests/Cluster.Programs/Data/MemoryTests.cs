@@ -67,6 +67,17 @@ public sealed class MemoryTests : SmallSilosTestBase
         AssertMatches("The model would take .* MB.*Train on fewer rows", training.Message);
     }
 
+    [LongestFact(Timeout = 600_000)]
+    public async Task Results_OfManyClients_ThatExceedTheHeapTogether_AllArrive()
+    {
+        await StartSilosAsync([]);
+        var query = SqlQuery.FromText("SELECT range, repeat('x', 1000000) FROM range(100)");
+
+        var counts = await Task.WhenAll(Enumerable.Range(0, 30).Select(async _ => (await Client.Sql.QueryAsync(query, Ended)).Rows.Count));
+
+        Assert.All(counts, count => Assert.Equal(100, count));
+    }
+
     private static List<string> Keep(List<string> all, string line)
     {
         all.Add(line.ToUpperInvariant());

@@ -92,7 +92,7 @@ internal sealed class StreamStatements(
             case StopWaiting:
                 var next = plan with { IgnoresLaterRows = true, Revision = attempt.Id };
                 return await finder.RepeatAsync(() => grain.ReviseAsync(plan.Revision, next, stop), stop)
-                    ? $"The stream {name} now drops the events that have no match, also those that were waiting."
+                    ? $"The stream {name} no longer waits for rows of its tables. It drops the events that were waiting."
                     : throw new SqlFailedException($"Another statement changed or dropped the stream {name} at the same time. Try again.");
             case SkipEvent:
                 return await grain.SkipAsync(null, stop) is { } letter
