@@ -60,7 +60,7 @@ public abstract class PostgresTestBase : IClassFixture<PostgresForStreams>
 
     protected static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
     {
-        await using var command = new NpgsqlCommand(sql, connection);
+        await using var command = new NpgsqlCommand(sql, connection) { CommandTimeout = 300 };
         await command.ExecuteNonQueryAsync();
     }
 
