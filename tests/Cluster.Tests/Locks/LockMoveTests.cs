@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Client;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Orleans.Core.Internal;
@@ -77,7 +78,9 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _cluster.Cluster.KillSiloAsync(_cluster.Cluster.Silos[1], Token);
 
-        Assert.Equal(held.Count, (await other.ListAsync(cancellationToken: Token)).Count);
+        // This is a plain Orleans client, which does not repeat a call that it sent to the dead gateway.
+        var retry = new Retry(TimeProvider.System, FailoverFilter.IsTransport);
+        Assert.Equal(held.Count, (await retry.RunAsync(() => other.ListAsync(cancellationToken: Token), Token)).Count);
         await AssertHeldAsync(held, other);
     }
 
