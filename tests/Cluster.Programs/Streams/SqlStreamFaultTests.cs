@@ -87,15 +87,19 @@ public sealed class SqlStreamFaultTests : IDisposable
             var rows = await Python.RunAsync(
                 Referee, text, _folder.File($"s{i}.jsonl"), _folder.Write("view.json", JsonSerializer.Serialize(view)));
             Assert.NotEqual(0, rows.GetInt32());
-            Assert.Equal(_events, (await job.GetStatusAsync(Ended)).Events);
+            Assert.Equal(_events, EventsOf(await job.GetStatusAsync(Ended)));
         }
     }
 
     private static Task<IReadOnlyList<StreamStatus>> ReadAsync(ClusterClient cluster, int events) => Eventually.GivesAsync(
         () => cluster.Streams.ListAsync(Ended),
         streams => streams.All(status => status.State == StreamState.Running
-            ? status.Events >= events
+            ? EventsOf(status) >= events
             : throw new InvalidOperationException($"{status}")));
+
+    /// <summary>A LEFT JOIN follows its file, whose four rows count as events.</summary>
+    private static long EventsOf(StreamStatus status) =>
+        status.Events - (status.Query!.Contains("LEFT JOIN", StringComparison.Ordinal) ? 4 : 0);
 
     /// <summary>Kills a silo's child processes, where Linux lists them.</summary>
     private static void KillWorkers(SiloProcess silo)
