@@ -82,7 +82,8 @@ internal static class UnmatchedEvents
             }
 
             var items = select.Items("select_list").ToLookup(item => TimeWindows.Columns.Contains(item.Text("alias")));
-            hasOtherRows |= joins.Count > 0 || items[false].Any(item => HasUnnest(item) || (hasHop && MayNameWindow(item)));
+            var selectsWindow = hasHop && items[false].Any(MayNameWindow);
+            hasOtherRows |= joins.Count > 0 || selectsWindow || items[false].Any(HasUnnest);
             hasHop |= items[true].Any(HasUnnest);
         }
 
