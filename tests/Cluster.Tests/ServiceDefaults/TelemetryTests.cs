@@ -61,15 +61,18 @@ public sealed class TelemetryTests
         var traces = string.Concat(received.Where(sent => sent.StartsWith("/v1/traces", StringComparison.Ordinal)));
         Assert.All(
             ["IAccountGrain/WithdrawAsync", "write storage of an account", "saga.run flight", "register write"],
-            name => Assert.Contains(name, traces, StringComparison.Ordinal));
+            name => Assert.Contains(Own(name), traces, StringComparison.Ordinal));
         Assert.All(
-            ["IReplicaHost", "write storage of a job", "register promise", "IMembershipService"],
-            name => Assert.DoesNotContain(name, traces, StringComparison.Ordinal));
+            ["IReplicaHost/ConvergeAsync", "write storage of a job", "register promise", "IMembershipService/Ping"],
+            name => Assert.DoesNotContain(Own(name), traces, StringComparison.Ordinal));
     }
+
+    /// <summary>Listeners are global, so the collector also gets the spans of tests that run at the same time.</summary>
+    private static string Own(string name) => $"{name} in {nameof(TelemetryTests)}";
 
     private static Activity Start(string source, string name, string? tag = null, string? value = null)
     {
-        var activity = Sources.GetOrAdd(source, static name => new ActivitySource(name)).StartActivity(name);
+        var activity = Sources.GetOrAdd(source, static name => new ActivitySource(name)).StartActivity(Own(name));
         Assert.NotNull(activity);
         return tag is null ? activity : activity.SetTag(tag, value);
     }
