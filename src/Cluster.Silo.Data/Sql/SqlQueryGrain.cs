@@ -1,3 +1,4 @@
+using Cluster.Client;
 using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
@@ -17,6 +18,9 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
 
     /// <summary>The maximum bytes of a result per message.</summary>
     private const int PieceBytes = 4 << 20;
+
+    /// <summary>The first piece is small, because it is sent whenever the query ends. A client takes turns for the others.</summary>
+    private const int FirstBytes = BulkTransfers.SmallBytes;
 
     private AttendedWork<Result>? _query;
     private long _number;
@@ -48,8 +52,9 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
             return null;
         }
 
-        RememberFor(Remembered);
-        return (await query.Result).First;
+        var first = (await query.Result).First;
+        RememberFor(first.Bytes > 0 ? AttendedWork<Result>.Abandoned : Remembered);
+        return first;
     }
 
     public async Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken)
@@ -57,11 +62,12 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
         if (number != _number || _query is not { Result.IsCompletedSuccessfully: true } query)
             return null;
 
-        RememberFor(Remembered);
+        var (first, rest) = await query.Result;
+        RememberFor(first.Bytes - from > PieceBytes ? AttendedWork<Result>.Abandoned : Remembered);
         await query.EndsWithinAsync(TimeSpan.Zero, cancellationToken);
         try
         {
-            return await (await query.Result).Rest!.ReadAsync(0, (from / PieceBytes) - 1, cancellationToken);
+            return await rest!.ReadAsync(0, (from - FirstBytes) / PieceBytes, cancellationToken);
         }
         catch (ObjectDisposedException)
         {
@@ -98,13 +104,13 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
     /// <summary>Keeps a large result within the silo's budget, and the rest on disk, because many clients may be reading theirs.</summary>
     private Result Keep(SqlAnswer answer, CancellationToken forgotten)
     {
-        if (answer.Table is not { Length: > PieceBytes } table)
+        if (answer.Table is not { Length: > FirstBytes } table)
             return new(answer, null);
 
         var rest = blocks.Create(segments: 1);
         try
         {
-            for (var from = PieceBytes; from < table.Length; from += PieceBytes)
+            for (var from = FirstBytes; from < table.Length; from += PieceBytes)
                 rest.Append(0, table.AsSpan(from, Math.Min(PieceBytes, table.Length - from)));
         }
         catch (IOException e)
@@ -115,7 +121,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
         }
 
         forgotten.Register(rest.Dispose);
-        return new(answer with { Table = table[..PieceBytes], Bytes = table.Length }, rest);
+        return new(answer with { Table = table[..FirstBytes], Bytes = table.Length }, rest);
     }
 
     private void Forget()

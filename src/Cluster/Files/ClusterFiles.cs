@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Client;
 using Cluster.Shared;
 using Cluster.Storage;
 
@@ -89,9 +90,11 @@ public sealed class ClusterFiles
         {
             await ThrowIfChangedAsync(path, cancellationToken).ConfigureAwait(false);
             var isNew = _ifMatch == ETags.Absent;
-            var file = await _calls.CommitAsync(
-                path, isRepeatable: false, grain => grain.PutAsync(path, piece, isNew, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+            var file = await BulkTransfers.RunAsync(
+                piece.Length,
+                () => _calls.CommitAsync(
+                    path, isRepeatable: false, grain => grain.PutAsync(path, piece, isNew, cancellationToken), cancellationToken),
+                cancellationToken).ConfigureAwait(false);
             progress?.Report(piece.Length);
             return file;
         }
@@ -106,9 +109,11 @@ public sealed class ClusterFiles
             {
                 sent += piece.Length;
                 CheckSize(path, sent);
-                tags.Add(await _calls.CallAsync(
-                    grain => grain.PutPartAsync(path, upload, tags.Count + 1, piece, cancellationToken), cancellationToken)
-                    .ConfigureAwait(false));
+                tags.Add(await BulkTransfers.RunAsync(
+                    piece.Length,
+                    () => _calls.CallAsync(
+                        grain => grain.PutPartAsync(path, upload, tags.Count + 1, piece, cancellationToken), cancellationToken),
+                    cancellationToken).ConfigureAwait(false));
                 progress?.Report(sent);
 
                 // Only the last part may be short, even if the source has grown since.
@@ -154,15 +159,14 @@ public sealed class ClusterFiles
             {
                 while (output.Position < file.Length)
                 {
-                    var piece = await _calls.CallAsync(
-                        grain => grain.ReadAsync(file, output.Position, cancellationToken), cancellationToken).ConfigureAwait(false);
-                    if (output.Position == 0 && BackupMarks.Match(file.Path, piece.Value))
+                    var piece = await _calls.ReadAsync(file, output.Position, cancellationToken).ConfigureAwait(false);
+                    if (output.Position == 0 && BackupMarks.Match(file.Path, piece))
                     {
                         isBackup = true;
                         Disk.MakePrivate(partial);
                     }
 
-                    await output.WriteAsync(piece.Value, cancellationToken).ConfigureAwait(false);
+                    await output.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
                     progress?.Report(output.Position);
                 }
 

@@ -64,9 +64,7 @@ internal sealed class DownloadStream(FileCalls calls, FileEntry file) : Stream
     private async Task FetchAsync(CancellationToken cancellationToken)
     {
         var start = Position - (Position % IFilesGrain.PieceBytes);
-        var piece = await calls.CallAsync(grain => grain.ReadAsync(file, start, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
-        (_piece, _pieceStart) = (piece.Value, start);
+        (_piece, _pieceStart) = (await calls.ReadAsync(file, start, cancellationToken).ConfigureAwait(false), start);
     }
 
     private int Take(Span<byte> buffer)

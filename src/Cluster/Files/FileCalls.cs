@@ -59,6 +59,11 @@ internal sealed class FileCalls(IGrainFactory grains)
             ++sent == 1 || isRepeatable ? call(grain) : throw new ClusterException("The silo did not respond.");
     }
 
+    /// <inheritdoc cref="IFilesGrain.ReadAsync"/>
+    public async Task<byte[]> ReadAsync(FileEntry file, long offset, CancellationToken cancellationToken) => (await BulkTransfers.RunAsync(
+        file.Length - offset, () => CallAsync(grain => grain.ReadAsync(file, offset, cancellationToken), cancellationToken),
+        cancellationToken).ConfigureAwait(false)).Value;
+
     /// <summary>Waits for a response while the same activation is alive. Orleans does not notify clients of a silo's death.</summary>
     private static async Task<T> WatchAsync<T>(Task<T> response, IFilesGrain grain, Guid activation, CancellationToken cancellationToken)
     {

@@ -270,17 +270,21 @@ public sealed class ClusterSql
         if (answer.Table is not { } first)
             return answer;
 
-        var staysInMemory = file is null || (first.Length <= 1 << 20 && !file.IsValueCreated);
+        var staysInMemory = file is null || (Math.Max(answer.Bytes, first.Length) <= 1 << 20 && !file.IsValueCreated);
         if (answer.Bytes <= first.Length && staysInMemory)
             return answer;
 
+        file = staysInMemory ? null : file;
         var table = new byte[file is null ? answer.Bytes : 0];
         var target = file?.Value ?? new MemoryStream(table);
         target.SetLength(0);
         await target.WriteAsync(first, cancellationToken).ConfigureAwait(false);
         while (target.Position < answer.Bytes)
         {
-            if (await grain.ReadAsync(number, (int)target.Position, cancellationToken).ConfigureAwait(false) is not { } piece)
+            var from = (int)target.Position;
+            var reading = BulkTransfers.RunAsync(
+                answer.Bytes - from, () => grain.ReadAsync(number, from, cancellationToken), cancellationToken);
+            if (await reading.ConfigureAwait(false) is not { } piece)
                 return null;
 
             await target.WriteAsync(piece, cancellationToken).ConfigureAwait(false);

@@ -78,6 +78,20 @@ public sealed class MemoryTests : SmallSilosTestBase
         Assert.All(counts, count => Assert.Equal(100, count));
     }
 
+    [LongestFact(Timeout = 600_000)]
+    public async Task Files_ThatTheHolderOfLocksSendsAndFetchesTogether_CostNoLock()
+    {
+        await StartSilosAsync([]);
+        var content = RandomNumberGenerator.GetBytes(32 << 20);
+
+        await Task.WhenAll(Enumerable.Range(0, 40).Select(async number =>
+        {
+            await Client.Files.PutAsync(new MemoryStream(content), $"store://main/{number}.bin", null, Ended);
+            await using var fetched = await Client.Files.OpenAsync($"store://main/{number}.bin", Ended);
+            Assert.Equal(SHA256.HashData(content), await SHA256.HashDataAsync(fetched, Ended));
+        }));
+    }
+
     private static List<string> Keep(List<string> all, string line)
     {
         all.Add(line.ToUpperInvariant());

@@ -5,6 +5,7 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Programs.Data;
 
 /// <summary>Silos with the heap that a container of 1 GiB gives them. All must survive, and a client's locks and writes too.</summary>
+[Collection(nameof(SmallSilosTestBase))]
 public abstract class SmallSilosTestBase : IAsyncDisposable
 {
     private readonly CancellationTokenSource _done = new();

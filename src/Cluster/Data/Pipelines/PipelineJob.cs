@@ -29,7 +29,8 @@ internal static class PipelineJob
             for (var page = 0; page <= stored; page++)
             {
                 var rows = page < stored
-                    ? await pages.ReadAsync(jobId, attempt, page, cancellationToken).ConfigureAwait(false)
+                    ? await BulkTransfers.RunAsync(() => pages.ReadAsync(jobId, attempt, page, cancellationToken), cancellationToken)
+                        .ConfigureAwait(false)
                     : head.ReadRest().ToArray();
                 foreach (var item in Unpack<T>(rows))
                 {

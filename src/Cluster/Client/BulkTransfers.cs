@@ -1,0 +1,39 @@
+namespace Cluster.Client;
+
+/// <summary>
+/// Limits the large messages that this process has on their way. Calls share their connections, so a lock's renewal waits behind all
+/// pieces of results and files that were sent before it.
+/// </summary>
+internal static class BulkTransfers
+{
+    /// <summary>A message up to this size needs no turn.</summary>
+    public const int SmallBytes = 256 << 10;
+
+    /// <summary>A call that waits for a dead silo or a store must not hold up the other transfers.</summary>
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(5);
+
+    private static readonly SemaphoreSlim Turns = new(4);
+
+    /// <summary>Makes a call that sends or receives about so many bytes.</summary>
+    public static Task<T> RunAsync<T>(long bytes, Func<Task<T>> call, CancellationToken cancellationToken) =>
+        bytes <= SmallBytes ? call() : RunAsync(call, cancellationToken);
+
+    /// <summary>Makes a call that sends or receives a few MiB.</summary>
+    public static async Task<T> RunAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
+    {
+        Task<T> transfer;
+        await Turns.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            transfer = call();
+            await ((Task)transfer).WaitAsync(LongestTurn, TimeProvider.System, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            Turns.Release();
+        }
+
+        return await transfer.ConfigureAwait(false);
+    }
+}
