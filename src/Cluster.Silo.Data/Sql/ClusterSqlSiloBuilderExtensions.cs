@@ -42,6 +42,7 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<FileStatements>();
         services.AddSingleton<TableStatements>();
         services.AddSingleton<FileRewriter>();
+        services.AddSingleton<SmallFiles>();
         services.AddSingleton<ChangeStatements>();
         services.AddSingleton<StatementRunner>();
         services.AddSingleton<TableListing>();

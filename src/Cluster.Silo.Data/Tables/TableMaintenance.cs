@@ -12,6 +12,9 @@ internal delegate Task<IReadOnlyList<TableFile>> FileRewrite(
 /// <summary>Compaction and vacuum. Both can run concurrently with writers, and neither changes the rows of the newest version.</summary>
 internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables, TimeProvider time)
 {
+    /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
+    public const int FilesPerMerge = 10;
+
     private const long SmallBytes = 32 << 20;
     private const long BytesPerGroup = 128 << 20;
     private const int FilesPerGroup = 1000;
@@ -199,6 +202,12 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
     internal static IEnumerable<List<TableFile>> PackPartitions(IEnumerable<TableFile> files, long maxBytes) =>
         files.GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(partition => Pack(partition, maxBytes));
+
+    /// <summary>Groups the files of a partition whose sizes have the same number of digits, where there are enough to merge.</summary>
+    internal static IEnumerable<List<TableFile>> SimilarGroups(IEnumerable<TableFile> files, Func<TableFile, long> sizeOf, long maxBytes) =>
+        files.GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), (int)Math.Log10(sizeOf(file))))
+            .Where(similar => similar.Count() >= FilesPerMerge)
+            .SelectMany(similar => Pack(similar, maxBytes));
 
     /// <summary>Groups consecutive files. Only a group of one file can exceed the size.</summary>
     internal static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files, long maxBytes)

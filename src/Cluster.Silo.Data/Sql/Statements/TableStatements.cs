@@ -146,7 +146,7 @@ internal sealed class TableStatements(
     }
 
     /// <summary>Writes the rows that data files of one partition still have to a single file, in the same order.</summary>
-    private async Task<IReadOnlyList<TableFile>> RewriteInOrderAsync(
+    public async Task<IReadOnlyList<TableFile>> RewriteInOrderAsync(
         TableSnapshot table, IReadOnlyList<TableFile> files, StatementAttempt attempt, CancellationToken stop)
     {
         var (schema, inputs) = (table.Schema, new QueryInputs());

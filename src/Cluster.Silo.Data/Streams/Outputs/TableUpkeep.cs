@@ -12,9 +12,6 @@ internal sealed partial class TableUpkeep(
     TableMaintenance maintenance, TimeProvider time, ILogger logger, FileRewrite? rewrite = null,
     Func<string, SemaphoreSlim>? turnOf = null) : IAsyncDisposable
 {
-    /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
-    private const int FilesPerMerge = 10;
-
     private const long SmallBytes = 8 << 20;
 
     /// <summary>A file is rewritten when it has lost this share of its rows, so four rows are copied for each deleted one.</summary>
@@ -40,7 +37,7 @@ internal sealed partial class TableUpkeep(
     /// <summary>Call it after each commit.</summary>
     public void Start(TableWrite write, TableSnapshot table)
     {
-        if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= FilesPerMerge)
+        if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= TableMaintenance.FilesPerMerge)
         {
             _mergedVersion = table.Version;
             _merging = RunAsync(write.Name, async token =>
@@ -106,11 +103,9 @@ internal sealed partial class TableUpkeep(
         static double? DeletedShare(TableFile file) => (double)file.Deleted!.Cardinality / file.Rows;
     }
 
-    private IEnumerable<List<TableFile>> SmallGroupsAmong(IEnumerable<TableFile> files) => files
-        .Where(file => file.Length < SmallBytes && (rewrite is not null || IsAppended(file)))
-        .GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), Size: (int)Math.Log10(file.Rows ?? 1)))
-        .Where(similar => similar.Count() >= FilesPerMerge)
-        .SelectMany(similar => TableMaintenance.Pack(similar, QueryOutput.MaxFileBytes));
+    private IEnumerable<List<TableFile>> SmallGroupsAmong(IEnumerable<TableFile> files) => TableMaintenance.SimilarGroups(
+        files.Where(file => file.Length < SmallBytes && (rewrite is not null || IsAppended(file))), file => file.Rows ?? 1,
+        QueryOutput.MaxFileBytes);
 
     private async Task RunAsync(string table, Func<CancellationToken, Task> work)
     {

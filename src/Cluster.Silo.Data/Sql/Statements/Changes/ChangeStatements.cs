@@ -14,7 +14,7 @@ internal sealed record ChangeRun(StatementAttempt Attempt, ChangeTarget Target, 
 /// <summary>Runs the statements that change an existing table. After a conflict, a statement runs again over the newest version.</summary>
 internal sealed class ChangeStatements(
     TableStatements rows, FileRewriter rewriter, QueryRunner queries, QueryWorkers workers, TableCatalog catalog, DeltaTables tables,
-    CatalogStatements names, FileStores stores, TimeProvider time, ITableOwners? owners = null)
+    CatalogStatements names, FileStores stores, SmallFiles smallFiles, TimeProvider time, ITableOwners? owners = null)
 {
     private const int MaxRuns = 100;
     private const string AddColumns = "ADD COLUMNS";
@@ -140,7 +140,15 @@ internal sealed class ChangeStatements(
 
             var run = new ChangeRun(attempt, new(entry.Name, table), edit, new(table.Location, table.Schema));
             if ((edit.FindVersion(table) ?? await TryCommitAsync(run, operation, prepare, stop).ConfigureAwait(false)) is { } version)
-                return (entry.Name, version, RowCounts.Of(await table.Log.ReadCommitAsync(version, stop).ConfigureAwait(false)));
+            {
+                var counts = RowCounts.Of(await table.Log.ReadCommitAsync(version, stop).ConfigureAwait(false));
+
+                // A stream merges its own files. Another engine's changes of its table would conflict with a merge.
+                if (counts.Inserted > 0 && epoch is null && entry.IsManaged)
+                    await smallFiles.MergeAsync(entry, edit.Added.Count, stop).ConfigureAwait(false);
+
+                return (entry.Name, version, counts);
+            }
 
             await table.TryDeleteAsync(edit.Uploaded).ConfigureAwait(false);
             attempt.Warnings.Clear();
