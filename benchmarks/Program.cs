@@ -37,6 +37,7 @@ var arguments = new RootCommand("Measures Cluster beside its peers, in the same 
     TransactionsCommand.Create(),
     OrleansSiloCommand.Create(),
     SqlBenchmarkCommand.Create(),
+    StatementsCommand.Create(),
     SparkCommand.Create(),
     MergeCommand.Create(),
     StoresCommand.Create(),

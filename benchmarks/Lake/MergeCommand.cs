@@ -27,7 +27,7 @@ internal static class MergeCommand
     {
         using var folder = new TemporaryFolder();
         var (rows, file) = (bytes / BytesPerRow, folder.File("rows.parquet"));
-        await using var peer = isAlone ? null : new PeerProcess(folder.Path, "merge.py");
+        await using var peer = isAlone ? null : new PeerProcess(folder.Path, "Lake/merge.py");
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken);
         var sql = (await silos.ConnectAsync(cancellationToken)).Sql;
         Write(file, 0, rows, 1);

@@ -7,7 +7,7 @@ namespace Cluster.Benchmarks.Lake;
 internal sealed class PeerProcess(string folder, string script, int heapGigabytes = 1) : IAsyncDisposable
 {
     private readonly Process _python = Process.Start(new ProcessStartInfo(
-        Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks/Lake", script)])
+        Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks", script)])
     {
         WorkingDirectory = folder,
         RedirectStandardInput = true,

@@ -37,7 +37,8 @@ internal static partial class SparkCommand
                 };
 
                 // TPC-H exhausts Spark's default heap of 1 GB.
-                await using var spark = arguments.GetValue(alone) ? null : new PeerProcess(folder.Path, "spark.py", name == "tpch" ? 2 : 1);
+                var heap = name == "tpch" ? 2 : 1;
+                await using var spark = arguments.GetValue(alone) ? null : new PeerProcess(folder.Path, "Lake/spark.py", heap);
                 await RunAsync(job, spark, arguments.GetValue(runs), cancellationToken);
             }
         });

@@ -95,17 +95,7 @@ internal static class StartCommand
     private static async Task<double> TimeAsync(string folder, string program, string[] arguments, CancellationToken cancellationToken)
     {
         var began = Stopwatch.GetTimestamp();
-        using var process = Process.Start(new ProcessStartInfo(program, arguments)
-        {
-            WorkingDirectory = folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        var said = await Task.WhenAll(
-            process.StandardOutput.ReadToEndAsync(cancellationToken), process.StandardError.ReadToEndAsync(cancellationToken));
-        await process.WaitForExitAsync(cancellationToken);
-        return process.ExitCode == 0
-            ? Stopwatch.GetElapsedTime(began).TotalSeconds
-            : throw new InvalidOperationException($"{string.Join(' ', arguments)} ended with {process.ExitCode}: {said[1]}");
+        await ToolRun.OutputAsync(folder, program, arguments, cancellationToken);
+        return Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 }

@@ -16,7 +16,7 @@ internal static class ContinuousSql
         const string Result = "SELECT page, n, n * n FROM counts ORDER BY n DESC, page LIMIT 100";
         using var folder = new TemporaryFolder();
         var bytes = Enumerable.Range(0, Files).Sum(file => Write(folder.File($"{file}.jsonl"), Lines, $"hash(range, {file}) % 10000"));
-        await using var spark = isAlone ? null : new PeerProcess(folder.Path, "spark.py", heapGigabytes: 1);
+        await using var spark = isAlone ? null : new PeerProcess(folder.Path, "Lake/spark.py", heapGigabytes: 1);
         var job = new SparkCommand.Job(
             $"continuous SQL, {bytes / 1e6:F0} MB",
             async (cluster, token) =>
