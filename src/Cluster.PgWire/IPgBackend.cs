@@ -7,7 +7,7 @@ internal interface IPgBackend
 {
     bool NeedsPassword { get; }
 
-    /// <summary>Returns the name of a user who may run SQL. Called at login and before each statement, because tokens expire.</summary>
+    /// <summary>Returns the name of a user who may run SQL. Called at login and for each request, because tokens expire.</summary>
     Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken);
 
     bool Writes(string text);
@@ -29,6 +29,9 @@ internal interface IPgBackend
 
     /// <summary>Deletes a temporary file if it can, and never throws.</summary>
     Task DeleteFileAsync(string path);
+
+    /// <summary>Describes a table faster than a query does. Returns no columns if the name is not that of a readable table.</summary>
+    Task<List<(string Name, string Type)>> ColumnsOfTableAsync(string name, bool withSourceTypes, CancellationToken cancellationToken);
 
     /// <summary>Lists the tables, the views and the streams' views. The last have columns only on request.</summary>
     Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken);

@@ -8,17 +8,26 @@ internal abstract class SqlCursor(List<SqlToken> tokens)
 
     public bool IsAtEnd => Position >= tokens.Count;
 
-    public bool Sees(params string[] words) => words.Index().All(word => TokenAt(word.Index).Is(word.Item));
+    public bool Sees(params ReadOnlySpan<string> words)
+    {
+        for (var ahead = 0; ahead < words.Length; ahead++)
+        {
+            if (!TokenAt(ahead).Is(words[ahead]))
+                return false;
+        }
+
+        return true;
+    }
 
     /// <summary>Reads a sequence of keywords or symbols, if it comes next.</summary>
-    public bool Take(params string[] words)
+    public bool Take(params ReadOnlySpan<string> words)
     {
         var found = Sees(words);
         Position += found ? words.Length : 0;
         return found;
     }
 
-    public void Expect(params string[] words)
+    public void Expect(params ReadOnlySpan<string> words)
     {
         if (!Take(words))
             throw Mismatch(string.Join(' ', words));

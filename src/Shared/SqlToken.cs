@@ -106,11 +106,14 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
     private static int EndOfQuotes(string text, int start, bool hasEscapes)
     {
         var quote = text[start];
-        for (var at = start + 1; at < text.Length; at++)
+        for (var at = start + 1; at < text.Length; at += 2)
         {
-            if ((hasEscapes && text[at] == '\\') || text.AsSpan(at).StartsWith([quote, quote]))
-                at++;
-            else if (text[at] == quote)
+            var plain = text.AsSpan(at).IndexOfAny(quote, hasEscapes ? '\\' : quote);
+            if (plain < 0)
+                break;
+
+            at += plain;
+            if (text[at] == quote && !text.AsSpan(at + 1).StartsWith(quote))
                 return at + 1;
         }
 

@@ -73,6 +73,10 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
         return (result.Command, result.Rows, result.Warnings);
     }
 
+    public Task<List<(string Name, string Type)>> ColumnsOfTableAsync(
+        string name, bool withSourceTypes, CancellationToken cancellationToken) =>
+        CallAsync(client => client.Sql.ColumnsOfTableAsync(name, withSourceTypes, cancellationToken), "");
+
     public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
         CallAsync<IReadOnlyList<CatalogTable>>(
             async client =>

@@ -22,16 +22,10 @@ internal sealed class CopyLoad(CopyCommand copy, List<Term> columns) : IDisposab
     public void Convert(CancellationToken cancellationToken)
     {
         _received.Position = 0;
-        var rows = new CopyRows(copy, _received, columns.ConvertAll(column => column.Type!));
+        var rows = new CopyRows(copy, _received, columns.ConvertAll(column => column.Type!), Rows);
         try
         {
-            // The first column keeps a row of one NULL from being an empty line.
-            using var writer = new StreamWriter(Rows, leaveOpen: true);
-            foreach (var row in rows.Read())
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                writer.Write($"0,{string.Join(',', row.Select(value => value is null ? "" : SqlText.Identifier(value)))}\n");
-            }
+            rows.Convert(cancellationToken);
         }
         catch (PgException e)
         {

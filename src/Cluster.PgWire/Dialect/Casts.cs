@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
@@ -18,6 +19,8 @@ internal static class Casts
     /// <summary>Each type converts implicitly to the later ones of its family.</summary>
     private static readonly string[][] Families =
         [["int2", "int4", "int8", "numeric", "float4", "float8"], ["date", "timestamp", "timestamptz"]];
+
+    private static readonly ConcurrentDictionary<string, Regex> Forms = [];
 
     public static bool IsInteger(PgType? type) => type?.Name is "int2" or "int4" or "int8";
 
@@ -150,8 +153,9 @@ internal static class Casts
 
     private static Term Parse(Term text, PgType type, string pattern, string example)
     {
+        var used = UsesWholeText(type) ? $"trim({text.Sql})" : $"regexp_extract({text.Sql}, '^ *{pattern} *$', 1)";
         var value = Read(
-            $"CASE WHEN regexp_full_match({text.Repeated()}, ' *{pattern} *') THEN regexp_extract({text.Sql}, '^ *{pattern} *$', 1) "
+            $"CASE WHEN regexp_full_match({text.Repeated()}, ' *{pattern} *') THEN {used} "
                 + $"WHEN {text.Sql} IS NOT NULL THEN error('Conversion Error: \"' || {text.Sql} || '\" {Misspelled(type, example)}') END",
             type);
         return type.Name != "timestamptz" || LocalTimes.IsUtc ? value : value.Like(
@@ -175,10 +179,11 @@ internal static class Casts
 
         var isLocal = type.Name == "timestamptz" && !Regex.IsMatch(text, LocalTimes.WithOffset);
         text = type.Name == "interval" ? text.Replace(" +", " ", StringComparison.Ordinal) : text;
-        text = Regex.Match(text, $@"^ *{pattern} *\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant)
-            is { Success: true } match
-            ? match.Groups[1].Value
-            : throw new PgException(SqlState.InvalidText, $"\"{text}\" {Misspelled(type, example)}");
+        var form = Forms.GetOrAdd(type.Name, _ => new($@"^ *{pattern} *\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant));
+        if (!form.IsMatch(text))
+            throw new PgException(SqlState.InvalidText, $"\"{text}\" {Misspelled(type, example)}");
+
+        text = UsesWholeText(type) ? text.Trim(' ') : form.Match(text).Groups[1].Value;
 
         // This checks the range.
         _ = IsImplicit(type, PgType.Float8) ? Parameter.Of(0, type, text) : null;
@@ -222,6 +227,9 @@ internal static class Casts
     };
 
     private static string Misspelled(PgType type, string example) => $"cannot be read as {type.SqlName}. Write it as in {example}.";
+
+    /// <summary>Whether the first group of a type's pattern is all of it. Finding a group is much slower than matching.</summary>
+    private static bool UsesWholeText(PgType type) => type.Name is not ("date" or "time" or "timestamp" or "timestamptz" or "bytea");
 
     /// <summary>The spellings that DuckDB reads as PostgreSQL does. DuckDB gets only the pattern's first group.</summary>
     private static (string Pattern, string Example)? FormOf(PgType type) => type.Name switch

@@ -27,7 +27,7 @@ internal sealed partial class DialectReader(string text) : SqlCursor(TokensOf(te
     public string Read() => IsAtEnd ? throw Unexpected() : ReadToken().Text;
 
     /// <summary>Reads one of some words, or returns null.</summary>
-    public string? TakeAny(params string[] words) => words.Contains(Next) ? Read() : null;
+    public string? TakeAny(params ReadOnlySpan<string> words) => words.Contains(Next) ? Read() : null;
 
     public string Name() => IsName(Next) ? ReadToken().Value : throw Unexpected();
 
@@ -97,12 +97,17 @@ internal sealed partial class DialectReader(string text) : SqlCursor(TokensOf(te
             // Only a word can begin within a number or an operator and end after it.
             if (tokens is [.., var last] && token.Start < last.End)
                 tokens[^1] = token.End <= last.End ? last : last with { Text = text[last.Start..token.End] };
+            else if (!MayContinue(token))
+                tokens.Add(token);
             else
                 tokens.Add(NumberOrOperator().Match(text, token.Start) is { Success: true } all ? token with { Text = all.Value } : token);
         }
 
         return tokens;
     }
+
+    private static bool MayContinue(SqlToken token) =>
+        token.Kind == SqlTokenKind.Symbol ? token.Text is not ("(" or ")" or ",") : char.IsAsciiDigit(token.Text[0]);
 
     private static bool IsName(string token) => token switch
     {

@@ -45,9 +45,14 @@ internal sealed class ByteReader(ReadOnlyMemory<byte> bytes)
     public string Text(int length)
     {
         var text = Bytes(length).Span;
-        return Utf8.IsValid(text) && !text.Contains((byte)0)
-            ? Encoding.UTF8.GetString(text)
-            : throw new PgException(SqlState.InvalidCharacter, "A string is not valid UTF-8, or has a zero byte. Send bytes as bytea.");
+        CheckText(text);
+        return Encoding.UTF8.GetString(text);
+    }
+
+    public static void CheckText(ReadOnlySpan<byte> text)
+    {
+        if (!Utf8.IsValid(text) || text.Contains((byte)0))
+            throw new PgException(SqlState.InvalidCharacter, "A string is not valid UTF-8, or has a zero byte. Send bytes as bytea.");
     }
 
     /// <summary>Reads items that follow their 16-bit count.</summary>

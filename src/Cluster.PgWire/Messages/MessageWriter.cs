@@ -8,6 +8,7 @@ namespace Cluster.PgWire;
 internal sealed class MessageWriter(Stream stream)
 {
     private const int FlushBytes = 32 << 10;
+    private const int MaxNumberBytes = 32;
 
     private byte[] _buffer = [];
     private int _length;
@@ -53,6 +54,17 @@ internal sealed class MessageWriter(Stream stream)
     public MessageWriter Text(string text)
     {
         Encoding.UTF8.GetBytes(text, Take(Encoding.UTF8.GetByteCount(text)));
+        return this;
+    }
+
+    /// <summary>Writes what <see cref="TextFormat.Of"/> gives, without making a string.</summary>
+    public MessageWriter Number<T>(T number)
+        where T : IUtf8SpanFormattable
+    {
+        var digits = Take(MaxNumberBytes);
+        number.TryFormat(digits, out var count, default, CultureInfo.InvariantCulture);
+        digits[..count].Replace((byte)'E', (byte)'e');
+        _length -= MaxNumberBytes - count;
         return this;
     }
 

@@ -7,10 +7,14 @@ namespace Cluster.PgWire;
 /// <summary>Runs the statements of one session on the cluster, one at a time, and cancels them on request.</summary>
 internal sealed partial class StatementRunner(IPgBackend backend, Login login, Settings settings, Action<string> warn, TimeProvider time)
 {
+    /// <summary>A request can have thousands of statements. Within one, the token is checked again after this time.</summary>
+    private static readonly TimeSpan AuthorizedFor = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private CancellationTokenSource? _running;
     private volatile bool _isCanceled;
     private DateTimeOffset _requestedAt;
+    private long? _authorizedAt;
 
     /// <summary>Whether statements have PostgreSQL's meaning, and not DuckDB's.</summary>
     public bool IsPostgres { get; } = login.Startup.GetValueOrDefault("database") == Translator.Database;
@@ -30,7 +34,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     }
 
     /// <summary>Notes the time of a request, and discards a cancellation that arrived while the session was idle.</summary>
-    public void BeginRequest() => (_isCanceled, _requestedAt) = (false, time.GetUtcNow());
+    public void BeginRequest() => (_isCanceled, _requestedAt, _authorizedAt) = (false, time.GetUtcNow(), null);
 
     /// <summary>As in PostgreSQL, a transaction has the time of the request in which it begins.</summary>
     public void BeginTransaction() => Transaction.Moment = IsPostgres ? new(_requestedAt, null, ReadsOnlyTables: false) : null;
@@ -44,9 +48,13 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     /// <summary>Ends the session if its token has expired, so that a pool opens a connection with a fresh one.</summary>
     public async Task AuthorizeAsync(CancellationToken cancellationToken)
     {
+        if (_authorizedAt is { } at && time.GetElapsedTime(at) < AuthorizedFor)
+            return;
+
         try
         {
             await backend.AuthorizeAsync(login.Password, login.Peer, cancellationToken);
+            _authorizedAt = time.GetTimestamp();
         }
         catch (PgException e)
         {
@@ -97,7 +105,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         cancellationToken);
 
     public Task<List<Term>> DescribeTableAsync(string table, CancellationToken cancellationToken) => RunAsync(
-        async stop => (await LookUpAsync(table, "", stop)).ConvertAll(column => Translator.Stored(table, column.Name, column.Type)),
+        async stop => (await LookUpAsync(table, withSourceTypes: false, stop))
+            .ConvertAll(column => Translator.Stored(table, column.Name, column.Type)),
         cancellationToken);
 
     public Task<ResultSet> QueryAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
@@ -176,7 +185,8 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         Statement statement, List<Parameter>? values, CancellationToken stop, bool always = false)
     {
         Transaction.CheckCanRun();
-        var sources = new Dictionary<string, List<(string Name, string Type)>>();
+        var sources = Transaction.KnownSources();
+        var known = sources.Count;
         var views = new Dictionary<string, string>();
         while (IsPostgres || always)
         {
@@ -198,7 +208,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
             {
                 await AddAsync(source);
             }
-            catch (PgException e) when (sources.Count == 0 && e.State is not ['2', '2', ..] && CatalogQuery.Applies(statement))
+            catch (PgException e) when (sources.Count == known && e.State is not ['2', '2', ..] && CatalogQuery.Applies(statement))
             {
                 statement.Declare([]);
                 break;
@@ -215,7 +225,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         {
             try
             {
-                sources[source] = await LookUpAsync(source, SourceType.Request, stop);
+                sources[source] = await LookUpAsync(source, withSourceTypes: true, stop);
             }
             catch (PgException e)
                 when (e.Message.Contains(Shared.TypeNote.Outdated, StringComparison.Ordinal) && !views.ContainsKey(source))
@@ -232,8 +242,18 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         return translation with { Sql = FixedClock.Replace(sql, "get_current_timestamp", _requestedAt) };
     }
 
-    private async Task<List<(string Name, string Type)>> LookUpAsync(string source, string request, CancellationToken stop) =>
-        Transaction.ColumnsOf(source) ?? await LocateErrorAsync(Transaction.DescribeAsync($"FROM {source}{request}", stop), null, null);
+    private async Task<List<(string Name, string Type)>> LookUpAsync(string source, bool withSourceTypes, CancellationToken stop)
+    {
+        if (Transaction.ColumnsOf(source) is { } staged)
+            return staged;
+
+        var isName = SqlText.Identifier(SqlToken.Unquoted(source)) == source;
+        if (isName && await backend.ColumnsOfTableAsync(SqlToken.Unquoted(source), withSourceTypes, stop) is [_, ..] stored)
+            return stored;
+
+        var query = $"FROM {source}{(withSourceTypes ? SourceType.Request : "")}";
+        return await LocateErrorAsync(Transaction.DescribeAsync(query, stop), null, null);
+    }
 
     /// <summary>Prepares parameters for DuckDB's SQL. Some may have got a type since they were bound.</summary>
     private Task<List<Parameter>> TypeAsync(Statement statement, List<Parameter> values, CancellationToken stop) =>

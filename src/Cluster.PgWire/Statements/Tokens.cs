@@ -20,7 +20,7 @@ internal static partial class Tokens
         {
             if (start >= end)
             {
-                var whole = kind == SqlTokenKind.Symbol ? Operator().Match(text, start).Value : found;
+                var whole = found is ":" or "!" or "~" ? Operator().Match(text, start).Value : found;
                 end = start + whole.Length;
                 yield return new SqlToken(kind, kind == SqlTokenKind.Word ? whole.ToLowerInvariant() : whole, start);
             }

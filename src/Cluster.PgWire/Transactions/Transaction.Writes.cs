@@ -53,6 +53,9 @@ internal sealed partial class Transaction
                 $"A transaction block can change only one table. This one has changed {Staged.Name}, so it cannot change {name}");
         }
 
+        if (await backend.ColumnsOfTableAsync(name, withSourceTypes: false, stop) is [_, ..] columns)
+            return new(name, IsStored: true, StagedState.Kept) { Columns = columns };
+
         return Find(await backend.ListTablesAsync(withColumns: false, stop), name) switch
         {
             null => new(name, IsStored: false, StagedState.Dropped),
@@ -155,7 +158,8 @@ internal sealed partial class Transaction
         return rows.Count;
     }
 
-    private static bool IsRandom(string sql) => Tokens.Of(sql).Any(token => token.Text == "random");
+    private static bool IsRandom(string sql) =>
+        sql.Contains("random", StringComparison.OrdinalIgnoreCase) && Tokens.Of(sql).Any(token => token.Text == "random");
 
     /// <summary>Stages an UPDATE or a DELETE.</summary>
     private async Task<long> ChangeAsync(DialectReader reader, CancellationToken stop)

@@ -22,6 +22,10 @@ internal sealed partial class Transaction(IPgBackend backend, Settings settings,
         : Staged.State == StagedState.Dropped ? throw NoTable(Staged.Name)
         : Staged.Columns;
 
+    /// <summary>The columns of the staged table by its name, so that the statement for each of its rows is translated only once.</summary>
+    public Dictionary<string, List<(string Name, string Type)>> KnownSources() =>
+        Staged is { State: not StagedState.Dropped } table ? new() { [SqlText.Identifier(table.Name)] = table.Columns } : [];
+
     public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken stop)
     {
         var tables = await backend.ListTablesAsync(withColumns, stop);

@@ -22,6 +22,8 @@ internal static class BinaryFormat
         var start = writer.BeginValue();
         _ = value switch
         {
+            long number when !isBinary => writer.Number(number),
+            double number when !isBinary => writer.Number(number),
             _ when !isBinary || type.Name is "text" or "json" => writer.Text(TextFormat.Of(value, type)),
             _ when type.Name == "jsonb" => writer.Byte(1).Text(TextFormat.Of(value)),
             bool flag => writer.Byte(flag ? 1 : 0),

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Apache.Arrow;
 using Apache.Arrow.Ipc;
+using Apache.Arrow.Types;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
@@ -14,7 +15,9 @@ internal static class ArrowRows
         using var rows = Run(command);
         var stream = new MemoryStream();
         var (left, isCut) = (maxRows, false);
-        var schema = new Schema(rows.Schema.FieldsList, [new("cluster:types", JsonSerializer.Serialize(TypesOf(command)))]);
+        string?[] plain = [.. rows.Schema.FieldsList.Select(field => OnlyTypeOf(field.DataType))];
+        var types = plain.Contains(null) ? TypesOf(command) : plain;
+        var schema = new Schema(rows.Schema.FieldsList, [new("cluster:types", JsonSerializer.Serialize(types))]);
         using (var writer = new ArrowStreamWriter(stream, schema, leaveOpen: true))
         {
             writer.WriteStart();
@@ -37,6 +40,19 @@ internal static class ArrowRows
         stream.WriteByte(isCut ? (byte)1 : (byte)0);
         return stream.ToArray();
     }
+
+    /// <summary>DuckDB's type, if no other has this form in Arrow. Asking DuckDB costs as much as a small query.</summary>
+    private static string? OnlyTypeOf(IArrowType type) => type switch
+    {
+        BooleanType => "BOOLEAN",
+        Int16Type => "SMALLINT",
+        Int32Type => "INTEGER",
+        Int64Type => "BIGINT",
+        FloatType => "FLOAT",
+        DoubleType => "DOUBLE",
+        Date32Type => "DATE",
+        _ => null,
+    };
 
     /// <summary>DuckDB's types of the columns. Arrow's own are coarser: a UUID is a string, and a time has no zone.</summary>
     private static string[] TypesOf(DuckDBCommand command)

@@ -77,6 +77,9 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
         }
     }
 
+    public Task<SqlTableColumn[]> ColumnsOfTableAsync(string name, bool withSourceTypes, CancellationToken cancellationToken) =>
+        tables.ColumnsOfAsync(name, withSourceTypes, cancellationToken);
+
     public Task CancelAsync(CancellationToken cancellationToken)
     {
         _query?.Dispose();

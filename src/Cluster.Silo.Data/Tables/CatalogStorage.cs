@@ -42,6 +42,7 @@ internal sealed class CatalogStorage(IServiceProvider services)
     private const int Remembered = 1000;
     private const int MaxJsonLength = 4 << 20;
     public static readonly GrainId Id = GrainId.Create("tablecatalog", "main");
+    private Parsed? _parsed;
 
     private IGrainStorage? Storage => services.GetKeyedService<IGrainStorage>("Default");
 
@@ -101,8 +102,18 @@ internal sealed class CatalogStorage(IServiceProvider services)
             [.. catalog.Retired.Append(retired).OfType<string>().TakeLast(Remembered)]);
     }
 
-    private static CatalogRecord Parse(GrainState<StoredDocument> row) =>
-        row.State?.Json is { } json ? JsonSerializer.Deserialize<CatalogRecord>(json)! : new([], [], []);
+    /// <summary>Every statement reads the catalog, which seldom changes.</summary>
+    private CatalogRecord Parse(GrainState<StoredDocument> row)
+    {
+        if (row.State?.Json is not { } json)
+            return new([], [], []);
+
+        var parsed = _parsed;
+        if (parsed?.Json != json)
+            _parsed = parsed = new(json, JsonSerializer.Deserialize<CatalogRecord>(json)!);
+
+        return parsed.Catalog;
+    }
 
     private async Task<GrainState<StoredDocument>> ReadRowAsync(CancellationToken cancellationToken)
     {
@@ -110,4 +121,6 @@ internal sealed class CatalogStorage(IServiceProvider services)
         await (Storage?.ReadStateAsync(StateName, Id, row) ?? Task.CompletedTask).WaitAsync(cancellationToken);
         return row;
     }
+
+    private sealed record Parsed(string Json, CatalogRecord Catalog);
 }

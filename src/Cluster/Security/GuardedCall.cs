@@ -96,6 +96,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IStreamGrain>(nameof(IStreamGrain.ForgetAsync))] = new("forget streams", Both, "streams"),
             [Of<IStreamAccessGrain>(nameof(IStreamAccessGrain.PushAsync))] = new("push events", Developers, "streams"),
             [Of<ISqlQueryGrain>(nameof(ISqlQueryGrain.RunAsync))] = new("run queries", Developers, "sql"),
+            [Of<ISqlQueryGrain>(nameof(ISqlQueryGrain.ColumnsOfTableAsync))] = new("run queries", Developers, "sql"),
             [Of<ISqlStatementGrain>(nameof(ISqlStatementGrain.RunAsync))] = new("run statements", Developers, "sql"),
             [Of<ISqlStatementGrain>(nameof(ISqlStatementGrain.DeleteExportAsync))] = new("run queries", Developers, "sql"),
             [Of<ISqlStatementGrain>(nameof(ISqlStatementGrain.ListTablesAsync))] = new("list tables", Both, "sql"),

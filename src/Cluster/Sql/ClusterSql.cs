@@ -139,6 +139,17 @@ public sealed class ClusterSql
         return end.Result ?? throw Failure(end.Error, statement.Text, end.IsTransient);
     }
 
+    /// <inheritdoc cref="ISqlQueryGrain.ColumnsOfTableAsync"/>
+    internal async Task<List<(string Name, string Type)>> ColumnsOfTableAsync(
+        string name, bool withSourceTypes, CancellationToken cancellationToken)
+    {
+        var grain = Volatile.Read(ref _idle) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.Empty);
+        var columns = await PollAsync(
+            async _ => await grain.ColumnsOfTableAsync(name, withSourceTypes, cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
+        return [.. columns.Select(column => (column.Name, column.Type))];
+    }
+
     /// <summary>Writes a query's result, of any size, to a temporary file that all silos can read.</summary>
     internal Task<ExportedRows> ExportAsync(SqlQuery query, CancellationToken cancellationToken) =>
         ExportAsync(query, repeatable: false, cancellationToken);

@@ -20,6 +20,13 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
     [Alias("Read"), Idempotent, AlwaysInterleave]
     Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken);
 
+    /// <summary>Returns a table's columns from its log, or none if the name is not that of a readable table.</summary>
+    /// <param name="name">The table.</param>
+    /// <param name="withSourceTypes">Whether a copy's columns have the types of their source.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    [Alias("Columns"), Idempotent, AlwaysInterleave]
+    Task<SqlTableColumn[]> ColumnsOfTableAsync(string name, bool withSourceTypes, CancellationToken cancellationToken);
+
     /// <summary>Cancels the query if it is running.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
     Task CancelAsync(CancellationToken cancellationToken);

@@ -487,10 +487,10 @@ def check_copy():
         with connection.cursor().copy(f"copy (select * from goods order by id) to stdout {options}") as copy:
             return b"".join(copy)
 
-    def load(connection, content, columns=""):
+    def load(connection, content, columns="", piece=7):
         with (cursor := connection.cursor()).copy(f"copy scratch {columns} from stdin {options}") as copy:
-            for start in range(0, len(content), 7):
-                copy.write(content[start:start + 7])
+            for start in range(0, len(content), piece):
+                copy.write(content[start:start + piece])
         return cursor.rowcount
 
     same("create table scratch as select * from goods limit 0")
@@ -501,8 +501,12 @@ def check_copy():
         both(lambda connection: load(connection, data, columns))
     options = "with csv header"
     both(lambda connection: load(connection, b'"Sales,\nof May"\n9,x\n', "(id, note)"))
-    options = ""
-    for data in b"9\n1.5\n", b"9\n1\t2\n", b"\xff\n":
+    for options, line in ("with csv", '{},"a ""{}""\r\n"b\r\n'), ("", " {} \t\"{}\\\\\\\t\\\n\n"):
+        data = "".join(line.format(1000 + n, "ü" * (n * 7919 % 9973)) for n in range(500)).encode()
+        both(lambda connection: load(connection, data, "(id, note)", piece=100_000))
+    same("select id, md5(note) from scratch where id >= 1000 order by 1, 2")
+    same("delete from scratch where id >= 1000")
+    for data in b"9\n1.5\n", b"9\n1\t2\n", b"\xff\n", b"\\0\n", b"9\r1\n", b"\\.\n9\n", b"9\\":
         try:
             assert not load(OURS, data, "(id)")
         except psycopg.DataError:

@@ -86,6 +86,10 @@ internal sealed class ClusterEndpoint : IPgBackend, IAsyncDisposable
 
     public Task DeleteFileAsync(string path) => throw new NotSupportedException();
 
+    public Task<List<(string Name, string Type)>> ColumnsOfTableAsync(
+        string name, bool withSourceTypes, CancellationToken cancellationToken) =>
+        _sql.ColumnsOfTableAsync(name, withSourceTypes, cancellationToken);
+
     public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<CatalogTable>>([]);
 

@@ -57,6 +57,9 @@ internal sealed class FakeBackend : IPgBackend
 
     public Task DeleteFileAsync(string path) => Task.CompletedTask;
 
+    public Task<List<(string Name, string Type)>> ColumnsOfTableAsync(
+        string name, bool withSourceTypes, CancellationToken cancellationToken) => Task.FromResult<List<(string, string)>>([]);
+
     public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(bool withColumns, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<CatalogTable>>([]);
 }

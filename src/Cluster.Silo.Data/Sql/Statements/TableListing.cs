@@ -3,6 +3,7 @@ using Cluster.Shared;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
@@ -20,6 +21,27 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, Vie
             async (index, stop) => listed[index] = await DescribeAsync(entries[index], stop).ConfigureAwait(false)).ConfigureAwait(false);
         await views.DescribeAsync(entries, listed, cancellationToken).ConfigureAwait(false);
         return listed;
+    }
+
+    /// <inheritdoc cref="ISqlQueryGrain.ColumnsOfTableAsync"/>
+    public async Task<SqlTableColumn[]> ColumnsOfAsync(string name, bool withSourceTypes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await catalog.FindAsync(name, cancellationToken).ConfigureAwait(false) is not { Location: { } location })
+                return [];
+
+            var table = await tables.ReadAsync(location, null, cancellationToken).ConfigureAwait(false);
+            return [.. table.Schema.Columns.Select(column => new SqlTableColumn(column.Name, TypeOf(column), column.IsNullable))];
+        }
+        catch (Exception e) when (e is TableException or StoreException)
+        {
+            // The caller's query then reports the error.
+            return [];
+        }
+
+        string TypeOf(TableColumn column) =>
+            withSourceTypes && column.SourceType is { } type ? new SourceType(type).Described : column.QueryType;
     }
 
     /// <summary>Replaces the statements about tables and streams, which DuckDB does not know, by queries.</summary>
