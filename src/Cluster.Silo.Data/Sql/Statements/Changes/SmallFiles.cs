@@ -42,6 +42,6 @@ internal sealed partial class SmallFiles(
     private Task<IReadOnlyList<TableFile>> RewriteAsync(TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken stop) =>
         rows.RewriteInOrderAsync(table, files, StatementAttempt.OfSilo(), stop);
 
-    [LoggerMessage(LogLevel.Warning, "The small files of {Table} were not merged. The statement is committed, and the next one tries again.")]
+    [LoggerMessage(LogLevel.Warning, "The small files of {Table} were not merged. The next statement tries again.")]
     private partial void Failed(Exception exception, string table);
 }
