@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.IO.Enumeration;
+using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using System.Xml.Linq;
@@ -23,6 +24,8 @@ internal static class PackageContents
         Assert.StartsWith("# ", Text(package.GetEntry(Field(manifest, "readme")!.Value)));
         Assert.Contains("The Cluster authors", Text(package.GetEntry("LICENSE")));
         Assert.All(Named("Cluster*.dll"), assembly => Assert.True(HasSymbols(assembly), $"{assembly} has no symbols."));
+
+        Assert.Empty(Named("*.deps.json").SelectMany(OutdatedAssemblies));
 
         var rows = Text(package.GetEntry("THIRD-PARTY-NOTICES.md")).Split('\n')
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
@@ -57,14 +60,35 @@ internal static class PackageContents
         ];
     }
 
+    /// <summary>Where programs share a folder, publishing keeps the file with the later date, which may be the earlier version.</summary>
+    private static IEnumerable<string> OutdatedAssemblies(ZipArchiveEntry dependencies) =>
+        from target in JsonElement.Parse(Text(dependencies)).GetProperty("targets").EnumerateObject()
+        from library in target.Value.EnumerateObject()
+        from file in library.Value.TryGetProperty("runtime", out var files) ? files.EnumerateObject().ToList() : []
+        let packed = dependencies.Archive.GetEntry(dependencies.FullName[..^dependencies.Name.Length] + Path.GetFileName(file.Name))
+        where packed is not null && file.Value.TryGetProperty("assemblyVersion", out var needed)
+            && VersionOf(packed) < Version.Parse(needed.GetString()!)
+        select $"{dependencies.Name} needs {library.Name}";
+
+    private static Version VersionOf(ZipArchiveEntry assembly)
+    {
+        using var reader = Open(assembly);
+        return reader.GetMetadataReader().GetAssemblyDefinition().Version;
+    }
+
     private static bool HasSymbols(ZipArchiveEntry assembly)
     {
+        using var reader = Open(assembly);
+        return reader.ReadDebugDirectory().Any(entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
+    }
+
+    private static PEReader Open(ZipArchiveEntry assembly)
+    {
         using var packed = assembly.Open();
-        using var bytes = new MemoryStream();
+        var bytes = new MemoryStream();
         packed.CopyTo(bytes);
         bytes.Position = 0;
-        using var reader = new PEReader(bytes);
-        return reader.ReadDebugDirectory().Any(entry => entry.Type == DebugDirectoryEntryType.EmbeddedPortablePdb);
+        return new PEReader(bytes);
     }
 
     private static string? Licence(XDocument manifest) =>
