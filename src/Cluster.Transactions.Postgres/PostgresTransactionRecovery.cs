@@ -31,6 +31,10 @@ internal sealed class PostgresTransactionRecovery(
                 await PollAsync(stoppingToken).ConfigureAwait(false);
                 isWell = true;
             }
+            catch (Exception) when (stoppingToken.IsCancellationRequested)
+            {
+                return;
+            }
             catch (Exception failure) when (IsExpected(failure, stoppingToken))
             {
                 // The database or the cluster is unreachable. Keep polling, and log once per outage.

@@ -88,8 +88,9 @@ internal abstract partial class PollingWatch<T>(
             Record(time.GetUtcNow(), reading);
             value.Set(reading);
         }
-        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception e)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             if (value.Current.Problem is null)
                 LogFailed(logger, e);
 

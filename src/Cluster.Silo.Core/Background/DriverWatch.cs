@@ -38,9 +38,9 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
                     left = LeaveAsync(stoppingToken);
             }
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        catch (Exception) when (stoppingToken.IsCancellationRequested)
         {
-            // The silo is stopping.
+            // The silo is stopping. A call to a silo that stops too fails with another exception than a cancellation.
         }
     }
 

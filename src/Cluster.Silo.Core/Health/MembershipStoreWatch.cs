@@ -91,9 +91,10 @@ internal sealed partial class MembershipStoreWatch(
             }
         }
 #pragma warning disable CA1031 // Any exception from the store's client counts as an outage.
-        catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+        catch (Exception failure)
 #pragma warning restore CA1031
         {
+            stoppingToken.ThrowIfCancellationRequested();
             if (_outage is null)
                 LogUnreachable(logger, failure);
 
