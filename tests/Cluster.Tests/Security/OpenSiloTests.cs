@@ -26,8 +26,11 @@ public sealed class OpenSiloTests
     [Theory]
     [InlineData("Cluster:Tls:Mode", "off")]
     [InlineData("Cluster:Tls:Secret", "a-secret-of-at-least-32-characters")]
-    public Task Silo_BeyondLoopback_IsAcceptedWithTlsOrWithItTurnedOff(string key, string value) =>
-        ValidateAsync("advertised", new() { [key] = value });
+    public Task Silo_BeyondLoopback_IsAcceptedWithTlsOrWithItTurnedOff(string key, string value)
+    {
+        Assert.SkipWhen(SkipTest.IsUnderWine && key == "Cluster:Tls:Secret", "Wine 8 cannot import a key of an elliptic curve.");
+        return ValidateAsync("advertised", new() { [key] = value });
+    }
 
     private static async Task ValidateAsync(string endpoint, Dictionary<string, string?> settings)
     {

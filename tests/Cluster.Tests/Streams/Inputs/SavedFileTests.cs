@@ -182,6 +182,7 @@ public sealed class SavedFileTests : IDisposable
 
     private async Task SaveAsync(SourceRun<Sale> run, string way, string state, string text)
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows() && (way, state) is ("rename", "open"), "Windows renames no file over an open one.");
         if (state == "stopped")
             await run.RestartAsync(Save);
         else
