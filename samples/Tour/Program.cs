@@ -2,6 +2,7 @@
 using Cluster;
 using Cluster.Data;
 using Cluster.Learning;
+using Cluster.Registers;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -20,13 +21,17 @@ try
     var cluster = host.Services.GetRequiredService<ClusterClient>();
     await MeetTheSilosAsync(cluster, deadline.Token);
 
-    // The steps run side by side, and their reports appear in this order.
-    Func<ClusterClient, CancellationToken, Task<string?>>[] steps =
+    // Writes have a deadline of seconds. They go first, because jobs can keep a small machine busy for longer while the silos warm up.
+    Task<string?>[] writes = [RunAsync(TakeALockAsync), RunAsync(RememberTheVisitAsync), RunAsync(MoveMoneyAsync)];
+    await Task.WhenAll(writes);
+
+    // The other steps run side by side, and all reports appear in this order.
+    Task<string?>[] steps =
     [
-        CountWordsAsync, CountInThreeLinesAsync, AskTheBookAsync, KeepATableAsync, TakeALockAsync, RememberTheVisitAsync, MoveMoneyAsync,
-        BookTripsAsync, KnowPenguinsAsync, ReadAlongAsync,
+        RunAsync(CountWordsAsync), RunAsync(CountInThreeLinesAsync), RunAsync(AskTheBookAsync), RunAsync(KeepATableAsync), .. writes,
+        RunAsync(BookTripsAsync), RunAsync(KnowPenguinsAsync), RunAsync(ReadAlongAsync),
     ];
-    foreach (var step in Array.ConvertAll(steps, step => Task.Run(() => step(cluster, deadline.Token))))
+    foreach (var step in steps)
     {
         if (await step is { } report)
             Console.WriteLine($"\n{report}");
@@ -35,6 +40,22 @@ try
     WhatToTryNext();
     await host.StopAsync(deadline.Token);
     return 0;
+
+    async Task<string?> RunAsync(Func<ClusterClient, CancellationToken, Task<string?>> step)
+    {
+        while (true)
+        {
+            try
+            {
+                return await Task.Run(() => step(cluster, deadline.Token));
+            }
+            catch (QuorumUnreachableException e) when (!e.MayHaveTakenEffect)
+            {
+                // The cluster is busy, and repeating the operation is safe.
+                await Task.Delay(TimeSpan.FromSeconds(1), deadline.Token);
+            }
+        }
+    }
 }
 catch (Exception e) when (e is ClusterException or OperationCanceledException)
 {

@@ -37,7 +37,8 @@ public sealed partial class WindowsTests(PackagesUnderWine packages) : IClassFix
         await Windows.DocumentAsync("up", "--detach");
 
         var tour = await Eventually.GivesAsync(
-            async () => (await Windows.RunAsync("logs", "tour")).Output, text => text.Contains("Try next:", StringComparison.Ordinal));
+            async () => (await Windows.RunAsync("logs", "tour")).Output, text => Regex.IsMatch(text, "Try next:|The tour ends here"));
+        Assert.True(tour.Contains("Try next:", StringComparison.Ordinal), tour);
         Assert.Contains("Its partition for Biscoe has 168 penguins.", tour);
         Assert.Contains("A stream counted the words of a text while it grew: 121,567.", tour);
         await Windows.DocumentAsync("scale", "silo", "4");
