@@ -24,6 +24,7 @@ internal static class PageTables
         new("pipelines", "seconds", ["time"], "pipelines"),
         new("workers", "time, processor", ["time", "processor"], "workers") { Layout = PageLayout.Variants },
         new("sql", "seconds", ["time"], "sql --rows 7 --formats parquet", "sql --rows 70 --formats parquet --only top --warm-up 15"),
+        new("statements", "milliseconds", ["time"], "statements --tool artifacts/tool/cluster"),
         new("spark", "", ["time", "memory"], "spark", "streams --only sql"),
         new("stores", "seconds", ["time"], "stores") { Layout = PageLayout.Variants },
         new("merge", "", ["time", "memory"], "merge"),
