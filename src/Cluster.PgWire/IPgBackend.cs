@@ -7,7 +7,7 @@ internal interface IPgBackend
 {
     bool NeedsPassword { get; }
 
-    /// <summary>Returns the name of a user who may run SQL. Called at login and for each request, because tokens expire.</summary>
+    /// <summary>Checks that the user may run SQL, and returns the user name. Runs for each request, because tokens expire.</summary>
     Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken);
 
     bool Writes(string text);

@@ -40,7 +40,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)
         {
-            // The silo is stopping. A call to a silo that stops too fails with another exception than a cancellation.
+            // The silo is stopping. Calls to other stopping silos can fail with any exception.
         }
     }
 

@@ -1,8 +1,8 @@
 namespace Cluster.Client;
 
 /// <summary>
-/// Limits the large messages that this process has on their way. Calls share their connections, so a lock's renewal waits behind all
-/// pieces of results and files that were sent before it.
+/// Limits how many large messages this process has in flight. Calls share connections, so a lock's renewal waits behind every piece of
+/// a result or file that was sent before it.
 /// </summary>
 internal static class BulkTransfers
 {

@@ -103,9 +103,10 @@ internal sealed partial class TableUpkeep(
         static double? DeletedShare(TableFile file) => (double)file.Deleted!.Cardinality / file.Rows;
     }
 
-    private IEnumerable<List<TableFile>> SmallGroupsAmong(IEnumerable<TableFile> files) => TableMaintenance.SimilarGroups(
-        files.Where(file => file.Length < SmallBytes && (rewrite is not null || IsAppended(file))), file => file.Rows ?? 1,
-        QueryOutput.MaxFileBytes);
+    private IEnumerable<List<TableFile>> SmallGroupsAmong(IEnumerable<TableFile> files) =>
+        TableMaintenance.SimilarGroups(files.Where(MayMerge), file => file.Rows ?? 1, QueryOutput.MaxFileBytes);
+
+    private bool MayMerge(TableFile file) => file.Length < SmallBytes && (rewrite is not null || IsAppended(file));
 
     private async Task RunAsync(string table, Func<CancellationToken, Task> work)
     {
