@@ -63,11 +63,12 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Blo
             return null;
 
         var (first, rest) = await query.Result;
-        RememberFor(first.Bytes - from > PieceBytes ? AttendedWork<Result>.Abandoned : Remembered);
+        var isLastPiece = first.Bytes - from is > 0 and <= PieceBytes;
+        RememberFor(isLastPiece ? Remembered : AttendedWork<Result>.Abandoned);
         await query.EndsWithinAsync(TimeSpan.Zero, cancellationToken);
         try
         {
-            return await rest!.ReadAsync(0, (from - FirstBytes) / PieceBytes, cancellationToken);
+            return from == first.Bytes ? [] : await rest!.ReadAsync(0, (from - FirstBytes) / PieceBytes, cancellationToken);
         }
         catch (ObjectDisposedException)
         {

@@ -19,6 +19,8 @@ public sealed class ClusterSql
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(4);
+
     /// <summary>How long a query retries without a response. It exceeds the time that the cluster needs to declare a silo dead.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
 
@@ -292,15 +294,28 @@ public sealed class ClusterSql
         await target.WriteAsync(first, cancellationToken).ConfigureAwait(false);
         while (target.Position < answer.Bytes)
         {
-            var from = (int)target.Position;
-            var reading = BulkTransfers.RunAsync(
-                answer.Bytes - from, () => grain.ReadAsync(number, from, cancellationToken), cancellationToken);
-            if (await reading.ConfigureAwait(false) is not { } piece)
+            var piece = await ReadAsync(grain, number, (int)target.Position, answer.Bytes, cancellationToken).ConfigureAwait(false);
+            if (piece is null)
                 return null;
 
             await target.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
         }
 
         return answer with { Table = table };
+    }
+
+    /// <summary>Reads a piece. While it waits for its turn, it calls the silo, which would otherwise discard the result.</summary>
+    private static async Task<byte[]?> ReadAsync(ISqlQueryGrain grain, long number, int from, int end, CancellationToken cancellationToken)
+    {
+        var reading = BulkTransfers.RunAsync(end - from, () => grain.ReadAsync(number, from, cancellationToken), cancellationToken);
+        while (true)
+        {
+            await ((Task)reading).WaitAsync(KeepAliveInterval, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (reading.IsCompleted)
+                return await reading.ConfigureAwait(false);
+
+            OwnCalls.Forget(grain.ReadAsync(number, end, cancellationToken));
+        }
     }
 }

@@ -17,6 +17,7 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
     Task<SqlAnswer?> RunAsync(SqlQuestion question, TimeSpan wait, CancellationToken cancellationToken);
 
     /// <summary>Returns the next piece of a result from <see cref="RunAsync"/>, or null if the result was lost with its silo.</summary>
+    /// <remarks>A read at the end of the result returns no bytes, and keeps the result from being discarded.</remarks>
     [Alias("Read"), Idempotent, AlwaysInterleave]
     Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken);
 
