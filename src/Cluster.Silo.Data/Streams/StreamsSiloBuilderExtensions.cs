@@ -50,6 +50,7 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<StreamCatalog>();
         builder.Services.AddSingleton<StreamCreation>();
         builder.Services.AddSingleton<TableRefresh>();
+        builder.Services.AddSingleton<QueryRecheck>();
         builder.Services.AddSingleton<IStreamStatements, StreamStatements>();
         builder.Services.AddSingleton<TableOutputCheck>();
         builder.Services.AddSingleton<ViewReader>();

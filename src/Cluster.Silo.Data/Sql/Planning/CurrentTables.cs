@@ -18,9 +18,11 @@ internal sealed record TableCopies(IReadOnlyList<JoinedTable> Tables, long? Stam
 /// <summary>Keeps a silo's copies of the tables and files that a stream joins up to date.</summary>
 /// <param name="stored">The copies that the stream stored. Those without their query stay as they are.</param>
 /// <param name="folder">The folder of relative paths.</param>
+/// <param name="types">Sees the types of their columns.</param>
 /// <param name="workers">The workers.</param>
 /// <param name="newBinder">Creates a binder.</param>
-internal sealed class CurrentTables(IReadOnlyList<JoinedTable> stored, string folder, QueryWorkers workers, Func<QueryBinder> newBinder)
+internal sealed class CurrentTables(
+    IReadOnlyList<JoinedTable> stored, string folder, TypeWatch types, QueryWorkers workers, Func<QueryBinder> newBinder)
 {
     private readonly Dictionary<string, WorkerFrame> _names = [];
     private readonly Lock _lock = new();
@@ -85,7 +87,7 @@ internal sealed class CurrentTables(IReadOnlyList<JoinedTable> stored, string fo
             return Last;
 
         var session = new PlanningSession(workers, newBinder, folder, CancellationToken.None);
-        return new(await new JoinedTables(session).CopyAgainAsync(stored).ConfigureAwait(false), stamp);
+        return new(await new JoinedTables(session).CopyAgainAsync(stored, types).ConfigureAwait(false), stamp);
     }
 
     /// <summary>Hashes the text of a query's views, the files of its tables, and the versions of its other files.</summary>

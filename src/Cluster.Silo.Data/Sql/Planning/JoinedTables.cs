@@ -37,7 +37,7 @@ internal sealed class JoinedTables(PlanningSession session)
     }
 
     /// <summary>Copies the current rows of tables. The steps and the state depend on their columns, so these stay the same.</summary>
-    public async Task<IReadOnlyList<JoinedTable>> CopyAgainAsync(IEnumerable<JoinedTable> tables)
+    public async Task<IReadOnlyList<JoinedTable>> CopyAgainAsync(IEnumerable<JoinedTable> tables, TypeWatch? types)
     {
         foreach (var table in tables)
         {
@@ -49,6 +49,10 @@ internal sealed class JoinedTables(PlanningSession session)
                 throw new TableException($"The column {before.Name} of {origins} is now {now.Type}, but the stream needs {before.Type}. "
                     + "Restore the type, or drop the stream and create it again.");
             }
+
+            var typed = table.Columns.Zip(columns, (planned, found) => (planned.Name, planned.SourceType, found.SourceType));
+            if (types is not null)
+                await types.SeeAsync(table.Name, typed, CancellationToken.None).ConfigureAwait(false);
 
             _copies.Add(table with { Rows = rows });
         }

@@ -50,14 +50,15 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
     }
 
     /// <summary>Follows the tables of some copies.</summary>
-    public CurrentTables Follow(IReadOnlyList<JoinedTable> copies, string folder) => new(copies, folder, workers, newBinder);
+    public CurrentTables Follow(IReadOnlyList<JoinedTable> copies, string folder, TypeWatch types) =>
+        new(copies, folder, types, workers, newBinder);
 
     /// <summary>Returns the same steps with new copies of the tables that they join.</summary>
     /// <exception cref="TableException">A table is gone, is too large, or has other columns.</exception>
     public async Task<ContinuousPlan> RefreshAsync(ContinuousPlan plan, CancellationToken cancellationToken)
     {
         var session = new PlanningSession(workers, newBinder, plan.Folder, cancellationToken);
-        var tables = await new JoinedTables(session).CopyAgainAsync(plan.Tables).ConfigureAwait(false);
+        var tables = await new JoinedTables(session).CopyAgainAsync(plan.Tables, types: null).ConfigureAwait(false);
         return plan with { Tables = tables, Refreshes = plan.Refreshes + 1, Warnings = [.. session.Warnings.Distinct()] };
     }
 

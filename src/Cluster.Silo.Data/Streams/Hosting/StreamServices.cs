@@ -8,8 +8,10 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql;
+using Cluster.Silo.Streams.Sql.Statements;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -58,7 +60,9 @@ internal sealed class StreamServices(
     public MemoryWatch.WatchedWork WatchMemory(StreamPlan plan, Func<long> measure) => provider.GetRequiredService<MemoryWatch>()
         .Watch($"stream {plan.Name}", "Let it keep or produce less, add silos", measure);
 
-    public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider);
+    public TypeWatch WatchTypes(StreamCode code) => new(stop => RecheckAsync(code, stop));
+
+    public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider, this);
 
     /// <summary>Gets a stream's pipeline. It is cached, so the stream keeps running after a new build replaces its assembly.</summary>
     /// <inheritdoc cref="LoadAsync" path="/exception"/>
@@ -112,7 +116,9 @@ internal sealed class StreamServices(
         }
     }
 
-    private sealed class StreamConnections(StreamPlan plan, IServiceProvider services) : IConnections
+    private Task RecheckAsync(StreamCode code, CancellationToken stop) => provider.GetRequiredService<QueryRecheck>().RunAsync(code, stop);
+
+    private sealed class StreamConnections(StreamPlan plan, IServiceProvider services, StreamServices shared) : IConnections
     {
         public IServiceProvider Services => services;
 
@@ -129,6 +135,8 @@ internal sealed class StreamServices(
             (opened as Inputs.IFileSource)?.Globbing = plan.Format < 2 ? GlobOptions.LiteralBrackets : GlobOptions.None;
             (opened as Inputs.PushedEventSource<T>)?.Versions = input is { EarlierShapes: not null } ? new(input) : null;
             (opened as IOwningSource)?.Plan = plan;
+            (opened as ITypedSource)?.Types =
+                plan.Sql is null ? null : new(async stop => await shared.RecheckAsync(await shared.CodeOfAsync(plan), stop));
             return opened;
 
             StreamPiece InputNamed(string name) => plan.Of(PieceKind.Source).First(piece => piece.Name == name);

@@ -97,7 +97,7 @@ internal sealed class SqlPipelines(
         var source = (SqlSource)code.Sources[0].Source;
         ResultColumn[] columns = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
         var session = new PlanningSession(planning, newBinder, plan.Folder, cancellationToken);
-        var joined = planner.Follow(tables, plan.Folder);
+        var joined = planner.Follow(tables, plan.Folder, services.WatchTypes(code));
         var mayChange = code.IgnoresLaterRows || await UnmatchedEvents.SufficeAsync(plan, columns, session);
         return _queries.GetOrAdd(code, new ContinuousQuery(settings, source, plan, hasSink, workers)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Streams.Mirrors;
@@ -56,14 +57,17 @@ internal sealed class PostgresChangeSource<T>(PostgresChanges<T> changes, IConfi
 
 internal sealed class PostgresTextSource(
     PostgresTables source, IConfiguration configuration, TableCatalog catalog, DeltaTables tables, TimeProvider time)
-    : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time)
+    : PostgresLogSource<DatabaseRow>(source.Database, [.. source.Tables.Select(table => table.Name)], isAtomic: true, configuration, time),
+        ITypedSource
 {
+    public TypeWatch? Types { get; set; }
+
     private bool IsMirror => source.Tables is [] or [{ Layout: null }, ..];
 
     public override string? ProgressAt(string? position) =>
         IsMirror ? MirrorStatus.ProgressAt(LogPosition.Parse(position), Plan) : base.ProgressAt(position);
 
-    protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i))];
+    protected override FollowedTable<DatabaseRow>[] NewTables() => [.. source.Tables.Select((table, i) => new TextTable(table, i, Types))];
 
     protected override IChangeFeed<DatabaseRow> NewFeed(ChangeSlot slot, LogPosition start, TimeProvider clock) => IsMirror
         ? new MirrorFeed(slot, new MirrorEvents(MirrorPlan.Find(Plan)!, start), new CopyVerdicts(catalog, tables, clock), clock)

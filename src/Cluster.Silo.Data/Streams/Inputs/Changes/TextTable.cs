@@ -1,12 +1,13 @@
 using System.Globalization;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Streams;
 using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
 /// <summary>A table of a continuous query.</summary>
-internal sealed class TextTable(DatabaseTable table, int number)
+internal sealed class TextTable(DatabaseTable table, int number, TypeWatch? types)
     : FollowedTable<DatabaseRow>(
         table.Name, [.. table.Layout!.Columns.Select(column => new BoundMember(column.Name, typeof(string)))], needsOldRows: false)
 {
@@ -42,6 +43,10 @@ internal sealed class TextTable(DatabaseTable table, int number)
             throw new ClusterException(
                 $"The stream reads {planned} from {Name}, which now has {now}. Drop the stream and create it again.");
         }
+
+        var typed = table.Layout.Columns.Zip(layout.Columns, (before, after) => (before.Name, before.SourceType, after.SourceType));
+        if (types is not null)
+            await types.SeeAsync(Name, typed, cancellationToken);
 
         static string Describe(TableLayout layout) =>
             $"({string.Join(", ", layout.Columns.Select((column, i) => $"{column.Name} {column.Type}{(i < layout.Keys ? " KEY" : "")}"))})";

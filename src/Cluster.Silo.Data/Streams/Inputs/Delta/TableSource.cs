@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Files.Records;
 using Cluster.Silo.Sql.Inputs;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
@@ -14,7 +15,7 @@ namespace Cluster.Silo.Streams.Inputs.Delta;
 /// <summary>The rows of a Delta Lake table, as one part. A query worker converts them to JSON lines.</summary>
 internal sealed class TableSource<T>(
     TableRows<T> rows, TableCatalog catalog, DeltaTables tables, QueryWorkers workers, FileStores stores, TimeProvider time)
-    : IJsonSource<T>
+    : IJsonSource<T>, ITypedSource
 {
     public Func<byte[], T>? Parse { get; set; }
 
@@ -23,6 +24,8 @@ internal sealed class TableSource<T>(
 
     /// <summary>Whether a version may have no other columns than <see cref="Columns"/>.</summary>
     public bool ReadsAll { get; set; }
+
+    public TypeWatch? Types { get; set; }
 
     /// <summary>How many rows one query converts.</summary>
     public int PageRows { get; set; } = 500_000;
@@ -59,6 +62,10 @@ internal sealed class TableSource<T>(
             throw new TableException($"The query uses all columns, but version {table.Version} of the table {Name} has new ones. "
                 + "Create the stream again. A query that names its columns ignores new ones.");
         }
+
+        var typed = columns.Select(column => (column.Name, column.SourceType, table.Schema.Find(column.Name)!.SourceType));
+        if (Types is not null)
+            await Types.SeeAsync(Name, typed, cancellationToken);
 
         var inputs = new QueryInputs();
         inputs.Tables.Add(await TableInputs.PinAsync(Name, table, files, new StoreListing(stores, inputs), cancellationToken));

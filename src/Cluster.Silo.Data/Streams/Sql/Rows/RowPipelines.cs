@@ -29,6 +29,10 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
                 + KeyedCopies.Remedy
             : null;
 
+    /// <summary>The folder of the relative paths that a stream joins; empty if its plan does not have it.</summary>
+    public static string FolderOf(StreamCode code) =>
+        SettingsOf(code).Plan.Origins is { } origins ? JsonSerializer.Deserialize<CopyOrigins>(origins)!.Folder : "";
+
     /// <summary>Describes the stream, and stores its copies of tables.</summary>
     public async Task<StreamPlan> PlanAsync(
         string name, RowQuery query, string folder, StreamSink<string>? sink, StreamSink<DeadLetter>? deadLetters, TimeSpan? keep,
@@ -155,7 +159,8 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             : new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "");
         var stored = await Task.WhenAll(
             tables.Select(async table => table with { Rows = await services.Documents(stream, stop).ReadAsync(plan.Copies[table.Name]) }));
-        var copies = new KeyedCopies(stored, planner.Follow(stored, folder), workers) { FixedIn = isFixed ? stream : null };
+        var current = planner.Follow(stored, folder, services.WatchTypes(code));
+        var copies = new KeyedCopies(stored, current, workers) { FixedIn = isFixed ? stream : null };
         return _copies.GetOrAdd(code, copies);
     }
 

@@ -92,7 +92,7 @@ internal sealed class SourceColumns(
         return found.Length == columns.Length ? found : throw new SqlFailedException(Failure);
     }
 
-    private async Task<SqlField[]> OfTableAsync(string name, SqlField[] given, CancellationToken stop)
+    public async Task<SqlField[]> OfTableAsync(string name, SqlField[] given, CancellationToken stop)
     {
         var schema = (await catalog.ReadAsync(name, null, stop)).Schema;
         var chosen = given.Length == 0 ? schema.Columns : given.Select(column => schema.Find(column.Name)).OfType<TableColumn>();

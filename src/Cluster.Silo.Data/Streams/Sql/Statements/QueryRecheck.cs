@@ -1,0 +1,55 @@
+using System.Text.Json;
+using Cluster.Formats;
+using Cluster.Silo.Sql.Inputs;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Streams.Sql.Rows;
+using Cluster.Silo.Streams.Sql.Sources;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+
+namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>Checks the query of a stored stream with the types that its columns have now. See <see cref="TypeWatch"/>.</summary>
+internal sealed class QueryRecheck(SourceColumns columns, DatabaseColumns databases, QueryWorkers workers, Func<QueryBinder> newBinder)
+{
+    /// <exception cref="ClusterException">CREATE STREAM would refuse the query, or a source cannot be read.</exception>
+    public async Task RunAsync(StreamCode code, CancellationToken stop)
+    {
+        var folder = code.NodeOf(1) is SqlNode merging
+            ? JsonSerializer.Deserialize<ContinuousPlan>(merging.Settings.Plan)!.Folder
+            : RowPipelines.FolderOf(code);
+
+        // The parser needs a folder for the paths of followed files, which are not opened here.
+        var statement = new SqlQuestion(code.Sql!, new byte[sizeof(int)], folder is "" ? Path.GetTempPath() : folder, 0);
+        var create = (CreateStream)StreamParser.Parse(statement);
+        var sources = new List<FollowedSource>();
+        foreach (var (number, given) in create.Sources.Index())
+            sources.Add(await StreamCreation.RefusingAsync(FindAsync(code, number, given, stop)));
+
+        try
+        {
+            var session = new PlanningSession(workers, newBinder, folder, stop);
+            var tree = new StreamTree(session, sources);
+            await tree.ParseAsync(create.Query.Text);
+            await session.CheckAsync(tree.Root);
+        }
+        catch (TableException e)
+        {
+            throw new ClusterException($"The stream was planned with other types. {e.Message} Drop the stream and create it again.");
+        }
+    }
+
+    private async Task<FollowedSource> FindAsync(StreamCode code, int number, SqlSource given, CancellationToken stop) => given.Kind switch
+    {
+        SqlSourceKind.Postgres => await databases.FindAsync(number, given, stop),
+        SqlSourceKind.View => new(number, await columns.FixViewAsync(given, stop)),
+        SqlSourceKind.Table => new(number, given with { Columns = await columns.OfTableAsync(given.Name, Stored(code, given), stop) }),
+        _ => new(number, given with { Columns = Stored(code, given) }),
+    };
+
+    /// <summary>Empty for a source that the query does not use. A relative path may have been resolved in another folder.</summary>
+    private static SqlField[] Stored(StreamCode code, SqlSource given) => code.Sources.Select(node => node.Source).OfType<SqlSource>()
+        .Where(stored => stored.Kind == given.Kind).MaxBy(stored => stored.Name == given.Name)?.Columns ?? [];
+}

@@ -1,0 +1,68 @@
+using Cluster.Silo.Streams.Mirrors;
+using Cluster.Silo.Streams.Outputs;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Tests.Streams.Statements;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Tests.Streams.Rows;
+
+/// <summary>
+/// Streams that were planned while a column was plain text, as before a migration or under 0.5.0. They stop if they treat it as text.
+/// </summary>
+[Collection(nameof(StreamSilos))]
+public sealed class LaterTypeTests(StreamSilos silos, PostgresForStreams server) : DatabaseStreamTestBase(silos, server)
+{
+    private string Table => $"t{Name}";
+
+    [LongFact]
+    public async Task Column_ThatBecomesAnEnum_StopsTheQueryThatSortsIt()
+    {
+        await ExecuteAsync($"CREATE TYPE {Table}_level AS ENUM ('low', 'high'); CREATE TABLE {Table} (id int PRIMARY KEY, level text)");
+        await ExecuteAsync($"INSERT INTO {Table} VALUES (1, 'low'), (2, 'high')");
+        var from = $"FROM follow_postgres('shop', '{Table}')";
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT level, count(*) AS n {from} GROUP BY level");
+        await Sql.RunAsync($"CREATE STREAM {Table}_top AS SELECT max(level) AS top {from}");
+        await Sql.BecomesAsync($"FROM {Table}_top", "low");
+
+        await ExecuteAsync($"ALTER TABLE {Table} ALTER level TYPE {Table}_level USING level::{Table}_level");
+        await ExecuteAsync($"INSERT INTO {Table} VALUES (3, 'high')");
+
+        await Sql.ReportsAsync($"The stream was planned with other types. The column level has the type {Table}_level");
+        await Sql.RunAsync($"DROP STREAM {Table}_top");
+        await SkipAsync("the columns that the stream reads have changed");
+        await Sql.BecomesAsync($"FROM stale.{Name}", "high,2; low,1");
+    }
+
+    [LongestTheory]
+    [InlineData("follow_table('#')")]
+    [InlineData("follow('LOG') JOIN # ON id = line::INT")]
+    [InlineData("follow('LOG') a JOIN follow('LOG') b USING (line) JOIN # ON id = line::INT")]
+    public async Task Table_ThatGetsItsTypes_StopsTheQueryThatSortsThem_AndFailsItsReaders(string source)
+    {
+        using var folder = new TemporaryFolder();
+        var log = folder.Write("ids.log", "1\n2\n");
+        var from = $"FROM {source.Replace("#", Table, StringComparison.Ordinal).Replace("LOG", log, StringComparison.Ordinal)}";
+        await Sql.RunAsync($"CREATE TABLE {Table} AS FROM (VALUES (1, '$9.00'), (2, '$10.00')) t(id, price)");
+        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT price, count(*) AS n {from} GROUP BY price");
+        await Sql.RunAsync($"CREATE STREAM {Table}_top AS SELECT max(price) AS top {from}");
+        await Sql.BecomesAsync($"FROM {Table}_top", "$9.00");
+
+        await Silos.Silos[0].Services.GetRequiredService<KeyedTables>().PublishAsync(Table, new("earlier", 1), AddTypesAsync, Token);
+        await Sql.RunAsync($"INSERT INTO {Table} VALUES (3, '$10.00')");
+        await File.AppendAllTextAsync(log, "3\n", Token);
+
+        await Sql.ReportsAsync("The stream was planned with other types. The column price has the type money");
+        await Sql.BecomesAsync($"FROM {Name}", "$10.00,2; $9.00,1");
+        await Eventually.GivesAsync(
+            async () => await Record.ExceptionAsync(() => Sql.TextAsync($"FROM {Table}_top")), error => error is SqlFailedException);
+        await Sql.RunAsync($"DROP STREAM {Table}_top");
+
+        static Task AddTypesAsync(Silo.Sql.Statements.ChangeRun run)
+        {
+            DatabaseColumn price = new("price", "VARCHAR", 2) { SourceType = "money" };
+            run.Edit.Redefine(CopyHeading.WithTypes(run.Target.Table.Schema, [price]));
+            return Task.CompletedTask;
+        }
+    }
+}
