@@ -48,7 +48,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
         Assert.Equal(before.Endpoints, after.Endpoints);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Silo_WhoseLogIsDamaged_SaysSo_CanBeStopped_AndReturnsEmpty()
     {
         await running.UntilAsync(AllSilosRun(3));

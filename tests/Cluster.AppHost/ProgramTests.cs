@@ -11,7 +11,7 @@ public sealed class ProgramTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-apphost-program-").FullName;
 
-    [LongFact]
+    [LongestFact]
     public async Task Published_Manifest_HasSilosDashboardAndStorage()
     {
         var file = Path.Combine(_folder, "manifest.json");

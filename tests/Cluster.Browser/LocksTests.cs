@@ -73,7 +73,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await host.StopAsync(Cancel);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Page_OfMoreLocksThanItLists_SaysSo_AndFindsTheLastOfThem()
     {
         await cluster.HealthyAsync();

@@ -224,7 +224,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Value" })).ToContainTextAsync("100");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Page_OfMoreRegistersThanItLists_SaysSo_AndFindsTheLastOfThem()
     {
         await cluster.HealthyAsync();

@@ -109,7 +109,7 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Equal("{\"n\":7}\n", await rows.Content.ReadAsStringAsync(Cancel));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Stream_WithWrite_SumsPushedEvents()
     {
         await RunAsync(new { query = "CREATE STREAM summed AS SELECT sum(n) AS n FROM follow_pushed(columns = {n: 'INT'})", write = true });

@@ -86,7 +86,7 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
         await CheckAsync("values", $"{new NpgsqlConnectionStringBuilder(real.ConnectionString).Port}");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Jdbc_GetsTheRowsOfTheCli_ListsTables_AndCancels()
     {
         Assert.SkipUnless(File.Exists(JdbcDriver), "It needs the package libpostgresql-jdbc-java.");

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Training;
 
 public sealed class VertexProgramTests
 {
-    [LongTheory]
+    [LongestTheory]
     [InlineData(100)]
     [InlineData(7_000)]
     [InlineData(int.MaxValue)]

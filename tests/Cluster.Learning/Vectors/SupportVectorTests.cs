@@ -27,7 +27,7 @@ public sealed class SupportVectorTests
             [.. Tables.Golden(name, model).GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32())];
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(References))]
     public void Train_OtherSettings_AnswersAsScikitLearn(int number)
     {

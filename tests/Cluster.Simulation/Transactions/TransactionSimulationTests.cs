@@ -40,7 +40,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
             Seeds.AssertCovered(summary, Steps.Select(step => $"crash at {step}"));
     }
 
-    [LongFact]
+    [LongestFact]
     public void Transactions_OverBorrowedItems_UnderAllFaults_AreStrictlySerializable_AndAllIsReturned()
     {
         var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);

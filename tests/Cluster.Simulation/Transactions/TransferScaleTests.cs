@@ -11,7 +11,7 @@ namespace Cluster.Simulation.Transactions;
 /// </summary>
 public sealed class TransferScaleTests(ITestOutputHelper output)
 {
-    [LongTheory]
+    [LongestTheory]
     [InlineData(9, 1.1)]
     [InlineData(25, 1.1)]
     [InlineData(125, 1.4)]
@@ -23,7 +23,7 @@ public sealed class TransferScaleTests(ITestOutputHelper output)
         Assert.InRange(large, 0, small * maxGrowth);
     }
 
-    [LongFact]
+    [LongestFact]
     public void Transfers_OfGrainsPlacedAnywhere_TakeFarMoreMessages() =>
         Assert.True(new Run(25, isAnywhere: true).Measure() > 3 * new Run(25).Measure());
 

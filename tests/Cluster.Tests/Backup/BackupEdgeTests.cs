@@ -84,7 +84,7 @@ public sealed class BackupEdgeTests : IDisposable
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("silo-1", "GivenUp names running silos: silo-1")]
     [InlineData("Silo_0a1b2", "restart under other names: Silo_0a1b2")]
     public async Task Restore_WithASiloThatItCannotWaitFor_IsRefused(string name, string message)

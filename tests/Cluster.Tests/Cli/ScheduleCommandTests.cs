@@ -10,7 +10,7 @@ public sealed class ScheduleCommandTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Set_WithSeveralStatements_RunsThemForANamedTick_AndStatusNamesTheOneThatFails()
     {
         await using var appHost = await FakeAppHost.StartAsync();

@@ -64,7 +64,7 @@ public sealed class ManifestTests
     }
 
     /// <summary>A query has four kinds of temporary files: spilled data, converted files, its slice of a file, exchanged rows.</summary>
-    [LongFact]
+    [LongestFact]
     public void Silo_WithAllItsQueriesAtTheirLimits_StaysWithinItsTemporaryVolume()
     {
         var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;

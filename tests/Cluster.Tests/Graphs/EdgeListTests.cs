@@ -83,7 +83,7 @@ public sealed class EdgeListTests(GraphCluster cluster)
         Assert.Contains("different kinds", error.Message);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Files_OfManyParts_AgreeWithNetworkxAndScipy()
     {
         const string Script = """

@@ -20,7 +20,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task Forest_LargerThanAMessage_IsTrainedUsedSavedAndPublished()
     {
         var table = await Cluster.Learning.ReadAsync(LearningCluster.File("diabetes.csv"), null, Token);
@@ -39,7 +39,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
         Assert.Equal((await loaded.PredictValuesAsync(table, Token))[0], served.Number);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Forest_LargerThanTheLimit_IsRefusedAfterItsFirstTrees()
     {
         var table = await Cluster.Learning.ReadAsync(LearningCluster.File("diabetes.csv"), null, Token);

@@ -148,7 +148,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Single(json.Document.GetProperty("warnings").EnumerateArray());
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Fit_WithSettingsAndFolds_HasScikitLearnsScores()
     {
         var expected = await Python.RunAsync("""

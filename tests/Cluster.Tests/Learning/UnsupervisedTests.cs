@@ -90,7 +90,7 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
             Assert.Contains(text, (await Assert.ThrowsAsync<LearningFailedException>(() => task)).Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Model_OnOneTwoAndThreeSilos_HasTheSameBits()
     {
         await using var one = await LearningCluster.StartAsync(1);

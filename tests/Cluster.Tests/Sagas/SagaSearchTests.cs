@@ -48,7 +48,7 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.Sagas.FindAsync(new SagaFilter(), 0, Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Find_WhenMoreHaveEndedThanAShardLists_SaysSo_AndFindsTheOthersByTheirWholeId()
     {
         var name = Guid.NewGuid().ToString("N")[..8];

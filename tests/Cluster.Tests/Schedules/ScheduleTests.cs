@@ -105,7 +105,7 @@ public sealed class ScheduleTests : IAsyncDisposable
     }
 
     /// <summary>Each repeated call stands for a silo that takes over, or for one that was replaced and does not know it.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task Statements_ThatAreRepeatedAtOnceOrLate_TakeEffectOnceAndInOrder()
     {
         IServiceProvider silo = null!;

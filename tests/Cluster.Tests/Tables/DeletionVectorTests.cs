@@ -94,7 +94,7 @@ public sealed class DeletionVectorTests(TableSilos silos) : TableTest
         Assert.Equal([Expected], (await DeltaLakeTests.RunRefereeAsync(silos, Name, "sums", new[] { version })).Deserialize<string[]>()!);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Merge_WhileRowsAreMarked_MarksThemInTheNewFile()
     {
         await CreateAsync(rows: 400_000);

@@ -78,7 +78,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         Assert.Equal((await RefereeAsync(silos, "ids")).Deserialize<long[]>(), await IdsAsync(silos));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task TheirDelete_WhileAStreamAppends_Commits()
     {
         await Python.SkipWithoutAsync("deltalake");

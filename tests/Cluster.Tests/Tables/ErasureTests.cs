@@ -78,7 +78,7 @@ public sealed class ErasureTests(TableSilos silos) : TableTest
         Task RunAsync(string statement) => silos.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task DeletedValue_InACheckpointsStruct_IsErased_AndCommitsKeepTheirTimes()
     {
         await DeleteFromForeignTableAsync(("checkpoint.writeStatsAsStruct", "true"), ("checkpoint.writeStatsAsJson", "false"));

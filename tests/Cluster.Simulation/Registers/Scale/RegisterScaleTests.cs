@@ -11,7 +11,7 @@ public sealed class RegisterScaleTests(ITestOutputHelper output)
     [LongestFact]
     public Task StrongOperations_OnManySilos_CostWhatTheyDoOnThree() => AssertFlatAsync(25, 125);
 
-    [LongFact]
+    [LongestFact]
     public async Task StrongOperations_OnNineSilosPlacedByRank_NeedMoreMessages()
     {
         foreach (var (small, large) in (await MeasureAsync(3, byRank: true)).Zip(await MeasureAsync(9, byRank: true)))

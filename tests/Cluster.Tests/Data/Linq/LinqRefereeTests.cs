@@ -62,7 +62,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         });
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Function_ThatThrows_NamesTheLineOfInput_ItsStackAndInnerExceptions()
     {
         using var program = new UserProgram("""
@@ -82,7 +82,7 @@ public sealed class LinqRefereeTests(DataCluster cluster) : IDisposable
         Assert.EndsWith("at Log.Parse in Program.cs:line 4\n   at Log.Count in Program.cs:line 3\n ---> Exception: Cause.", error.Message);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Function_ThatThrowsForARecord_NamesItsPlace()
     {
         var (good, bad) = ("""{"Qty":1,"Price":1}""", """{"Qty":0,"Price":1}""");

@@ -59,7 +59,7 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
         Assert.Equal(others.Order(), Pages.Order());
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Enumeration_WhosePagesAreGone_Throws()
     {
         var error = await Assert.ThrowsAsync<ClusterException>(async () =>

@@ -19,7 +19,7 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     public Task Operators_InOneSplit_EqualLinq() => CompareAsync(300, 40);
 
     /// <summary>More keys than the map tasks' cache has slots.</summary>
-    [LongFact]
+    [LongestFact]
     public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(45_000, 9000);
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class PipelinePredictTests(SharedLearningCluster shared) : IDispos
             mixed);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Predict_WhatDoesNotFit_SaysWhy()
     {
         var (items, _) = await PrepareAsync("unfit");

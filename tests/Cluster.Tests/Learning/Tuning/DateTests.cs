@@ -9,7 +9,7 @@ namespace Cluster.Tests.Learning;
 [Collection(nameof(SharedLearningCluster))]
 public sealed class DateTests(SharedLearningCluster shared) : TuningTest(shared)
 {
-    [LongFact]
+    [LongestFact]
     public async Task Parts_OnSilosAndInOnnxRuntime_AreThoseOfPandas()
     {
         var (graph, parts, file) = (new OnnxGraph(), Enum.GetValues<DateParts>(), Path.Combine(Folder, "dates.onnx"));

@@ -56,7 +56,7 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
         print(json.dumps([condition() for _ in range(count)]), flush=True)
         """;
 
-    [LongFact]
+    [LongestFact]
     public async Task LocalFolder_IsRead_UnlessItHasFilesOfEarlierVersions()
     {
         using var folder = new TemporaryFolder();
@@ -83,7 +83,7 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
         string Query(string from, string table) => $"FROM {from.Replace("@", folder.File(table), StringComparison.Ordinal)}";
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task NaN_ThatTheBoundsOmit_IsTheGreatestValue()
     {
         await Python.RunAsync(

@@ -39,7 +39,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
                 .Replace("'@", $"'{root}", StringComparison.Ordinal).Replace("$@", $"${root}", StringComparison.Ordinal))).Rows;
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT filename, * FROM '@/a.parquet'", "@/a.parquet|1")]
     [InlineData("SELECT a.filename, file_row_number, a.* FROM '@/a.parquet'", "@/a.parquet|0|1")]
     [InlineData("SELECT n FROM read_parquet('@/*.parquet', union_by_name = true)t WHERE t.filename = '@/a.parquet'", "1")]

@@ -46,7 +46,7 @@ public sealed class ExchangeTests(ExchangingCluster cluster) : InputTests(cluste
         Assert.InRange(bytes.Max(), 1, bytesPerRow * Rows / Fixture.SiloCount);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("BOOLEAN: true, false", "TINYINT: -128, 127", "UTINYINT: 0, 255", "SMALLINT: -32768, 32767", "USMALLINT: 1, 65535",
         "INTEGER: -2147483648, 2147483647", "UINTEGER: 1, 4294967295", "BIGINT: -9223372036854775808, 9223372036854775807",
         "UBIGINT: 1, 18446744073709551615", "UHUGEINT: 1, 340282366920938463463374607431768211455", "BIGINT: 255", "BIGINT: 256",

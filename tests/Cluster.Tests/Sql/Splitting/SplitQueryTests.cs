@@ -139,7 +139,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.True(plan.Parts.Select(part => part.Silo).Distinct().Count() <= 2);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "these results are merged")]
     [InlineData("SELECT id, count(*), sum(big) FROM 'trips' GROUP BY id ORDER BY id DESC LIMIT 9", "divided by key")]
     [InlineData("SELECT count(*), max(n) FROM (SELECT id, is_late, count(*) AS n FROM 'trips' GROUP BY ALL)", "divided by key")]
@@ -154,7 +154,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     public async Task Groups_AreShared_InTheWayThatSuitsTheirNumberAndTheFiles(string query, string how) =>
         Assert.Contains(how, (await _both.CompareAsync(query)).Reason, StringComparison.Ordinal);
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(
         "[170141183460469231731687303715884105727, -170141183460469231731687303715884105727, 9223372036854775807, 9223372036854775808, "
         + "-9223372036854775809, 0, NULL]::HUGEINT[]")]

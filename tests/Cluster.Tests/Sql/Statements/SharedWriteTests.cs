@@ -230,7 +230,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Contains("has changed, or is not the same on all silos", (written?.Plan ?? sum.Plan)!.Reason, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Part_ThatFindsMoreFiles_LeavesTheWriteToOneSilo()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_cluster.StoreFolder, _name)).FullName;

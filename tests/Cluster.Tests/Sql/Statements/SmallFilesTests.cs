@@ -19,7 +19,7 @@ public sealed class SmallFilesTests(SqlCluster cluster)
         Assert.Equal("11", await cluster.RowsAsync($"SELECT count(*) FROM trickle AT (VERSION => {versions[10]})"));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Inserts_OfSeveralClientsIntoPartitions_KeepEachRowOnce_BesideDeletes()
     {
         await cluster.ExecuteAsync("CREATE TABLE crowded (n INT, part INT) PARTITIONED BY (part)");

@@ -30,7 +30,7 @@ public sealed class StatementSizeTests(SqlCluster cluster)
         Assert.Contains($"at most {limit}", failure.Message, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Statement_ThatIsOnlyLarge_Runs()
     {
         var numbers = Enumerable.Range(0, 10_001).ToList();

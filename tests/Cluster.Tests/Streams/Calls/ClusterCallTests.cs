@@ -193,7 +193,7 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
         await stream.StopAsync(Token);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("logreg_iris")]
     [InlineData("torch_mlp_iris")]
     public async Task Predict_WithAModelOfAnotherTool_TakesArraysAndColumns(string name)

@@ -93,7 +93,7 @@ public sealed class KafkaSourceTests : IDisposable
         "SCRAM",
         Assert.Throws<ClusterException>(() => Source("sales", ("security_protocol", "SASL_SSL"), ("sasl_mechanism", mechanism))).Message);
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Broker_DownOrSilent_IsWaitedForUntilItAnswers(bool isDown)

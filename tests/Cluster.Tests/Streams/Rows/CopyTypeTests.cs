@@ -193,7 +193,7 @@ public sealed class CopyTypeTests(StreamSilos silos, PostgresForStreams server) 
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task ElementsOfAnArray_InAViewOrANewTable_KeepTheirType()
     {
         var table = await CreateTicketsAsync();

@@ -31,7 +31,7 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
 
     private string Table => $"t{Name}";
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_HasTheValuesOfItsSource_WithoutANewSnapshot()
     {
         await RunAsync(Posts);
@@ -64,7 +64,7 @@ public sealed class GeneratedColumnTests(StreamSilos silos, PostgresForStreams s
         async Task<IEnumerable<string>> FilesAsync() => (await catalog.ReadAsync("parted", null, Token)).Files.Select(file => file.Path);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Query_HasTheValuesOfItsSource_WithoutSelectingTheirInputs()
     {
         await RunAsync(Posts);

@@ -159,7 +159,7 @@ public sealed class MigrationTests(StreamSilos silos, PostgresForStreams server)
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task PartitionsWithoutPlainBounds_AndReplacedTables_AreCopiedAgainWithoutAPerson()
     {
         await ExecuteAsync("""

@@ -40,7 +40,7 @@ public sealed class MirrorSelectionTests(StreamSilos silos, PostgresForStreams s
         Assert.Equal((null, 0), (status.Problem, status.Warnings.Count));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Schema_MigratedBeforeTheStreamFirstSeesIt_LeavesNoEmptyCopyBehind()
     {
         await ExecuteAsync("CREATE SCHEMA early; CREATE SCHEMA late; CREATE TABLE early.kept (id int PRIMARY KEY);"

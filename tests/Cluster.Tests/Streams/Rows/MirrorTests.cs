@@ -35,7 +35,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         await Sql.RefusesAsync($"CREATE STREAM again MIRROR {shop.Follow("orders")} AS my_orders", "would replace");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_GetsAddedColumnsWithTheirDefaults_AndOtherTypesAfterANewSnapshot()
     {
         await ExecuteAsync("CREATE TABLE parts (name text, id int PRIMARY KEY); INSERT INTO parts VALUES ('a', 1), ('b', 2), ('c', 3)");
@@ -57,7 +57,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         await FollowsAsync("parts");
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_OfNumericsThatAreWidened_KeepsEveryDigit()
     {
         const string Rows = "SELECT concat(id, ' ', price::numeric(38, 9), ' ', total, ' ', rate::numeric(38, 12)) FROM prices";
@@ -214,7 +214,7 @@ public sealed class MirrorTests(StreamSilos silos, PostgresForStreams server) : 
         Assert.Equal([after], await QueryAsync(Sum));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OddValues_AreLeftOutAfterASkip_OrSetAside_AndQueriesGetAWarning()
     {
         await ExecuteAsync("CREATE TABLE odds (id int PRIMARY KEY, n numeric(5)); INSERT INTO odds VALUES (1, 1), (2, 'NaN'), (3, 3)");

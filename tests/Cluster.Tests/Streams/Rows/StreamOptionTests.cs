@@ -26,7 +26,7 @@ public sealed class StreamOptionTests(StreamSilos silos, PostgresForStreams serv
             .Sum(file => file.Deleted?.Cardinality));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Copy_ThatRewritesMuch_GetsAdvice()
     {
         await StartAsync($"MIRROR {Source} AS {{0}}", rows: 20_000, hashes: 10);
@@ -38,7 +38,7 @@ public sealed class StreamOptionTests(StreamSilos silos, PostgresForStreams serv
         Assert.Equal(1, (await ReadAsync()).State.Protocol!.MinReaderVersion);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Interval_DelaysChanges_ButNeitherTheSnapshotNorAStop()
     {
         await StartAsync($"WITH (interval = 1 HOUR) MIRROR {Source} AS {{0}}", rows: 10);

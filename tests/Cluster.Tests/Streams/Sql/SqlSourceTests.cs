@@ -18,7 +18,7 @@ public sealed class SqlSourceTests(StreamSilos silos) : IAsyncDisposable
         _folder.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task NewField_IsABadEvent_OnlyIfTheQueryWouldUseIt()
     {
         var json = _folder.Write("a.jsonl", """{"n":1,"u":{"id":1}}""" + "\n");
@@ -65,7 +65,7 @@ public sealed class SqlSourceTests(StreamSilos silos) : IAsyncDisposable
     public Task Column_WhoseNameIsMadeUp_IsNotInferred(string file, string text, string reason) =>
         Sql.RefusesAsync($"CREATE STREAM renamed AS FROM follow('{_folder.Write(file, text + "\n")}')", reason);
 
-    [LongFact]
+    [LongestFact]
     public Task EmptyValuesFoldersAndTimes_EqualTheBatchQuery()
     {
         const string Times = "{\"t\":\"2024-01-01T10:00:00\"}\n{\"t\":\"2024-01-01T12:00:00\"}\n";

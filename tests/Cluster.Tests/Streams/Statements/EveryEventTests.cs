@@ -141,7 +141,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         Task SinkHasAsync(string row) => Sql.BecomesAsync("SELECT n, title FROM tops GROUP BY ALL HAVING sum(op) > 0", row);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Rows_OfOneEvent_EachWaitForTheirOwnMatch_AlsoAfterAStop()
     {
         var (log, output) = (_folder.Write("1.log", "a b\nb c b\n"), _folder.File("out.csv"));
@@ -161,7 +161,7 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
         Assert.Equal(["word", "a", "b", "b", "b", "c"], await File.ReadAllLinesAsync(output, Token));
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("merging", "window_start, k")]
     [InlineData("keyed", "window_start, ROLLUP (k) HAVING k IS NOT NULL")]
     public async Task Event_WithoutAMatch_WaitsUntilItIsLate(string name, string groups)

@@ -46,7 +46,7 @@ public sealed class LaterRowTests(StreamSilos cluster) : IDisposable
         ],
         keepsEvents: true);
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("sieve", "SELECT line FROM EVENTS")]
     [InlineData("grate", "SELECT unnest(split(line, ' ')) AS line FROM EVENTS")]
     public async Task Filter_WaitsForRows_UntilThatIsTurnedOff(string name, string rows)
