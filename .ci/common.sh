@@ -191,7 +191,7 @@ report() {
     /<UnitTestResult / { failed = /outcome="Failed"/; lines = 0; error = "" }
     /<UnitTestResult / && failed && match($0, /testName="[^"]*"/) { name = substr($0, RSTART + 10, RLENGTH - 11); print "failed: " name }
     failed && /<Message>/, /<\/ErrorInfo>/ {
-      if (lines++ < 60) print "  " substr($0, 1, 300)
+      if (lines++ < 120) print "  " substr($0, 1, 300)
       if (lines <= 12) error = error "  " substr($0, 1, 300) "\n"
       if (/<\/ErrorInfo>/ && !tests[error]++) first[error] = name
     }

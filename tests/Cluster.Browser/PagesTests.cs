@@ -82,13 +82,24 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         {
             await tab.NavigateAsync(path, title);
             await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);
-            findings.AddRange(await tab.Page.EvaluateAsync<string[]>("""
-                async () => (await axe.run()).violations.flatMap(
-                    rule => rule.nodes.map(node => `${location.pathname}: ${node.html}: ${node.failureSummary}`))
-                """));
+            findings.AddRange((await Polling.UntilAsync(CheckAsync, found => found is not null, $"{path} to have current figures"))!);
         }
 
         Assert.True(findings.Count == 0, string.Join('\n', findings));
+
+        // After a slow reading, a page fades its figures on purpose. The result is null if it was faded at any time of the check.
+        Task<string[]?> CheckAsync() => tab.Page.EvaluateAsync<string[]?>("""
+            async () => {
+                const isFaded = () => document.querySelector('.offline, .banner.bad, .notice.outdated, .stale') !== null;
+                let wasFaded = isFaded();
+                const changes = new MutationObserver(() => wasFaded ||= isFaded());
+                changes.observe(document, { subtree: true, childList: true, attributeFilter: ['class'] });
+                const { violations } = await axe.run();
+                changes.disconnect();
+                return wasFaded ? null : violations.flatMap(
+                    rule => rule.nodes.map(node => `${location.pathname}: ${node.html}: ${node.failureSummary}`));
+            }
+            """);
     }
 
     [Fact]
