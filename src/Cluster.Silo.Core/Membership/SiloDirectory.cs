@@ -4,7 +4,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Membership;
 
-[StatelessWorker]
+[StatelessWorker(1), Reentrant]
 [GrainType("silodirectory")]
 internal sealed class SiloDirectory(IClusterMembershipService membership, SiloCalls<ISiloFigures> figures, TimeProvider time)
     : Grain, ISiloDirectory

@@ -5,7 +5,8 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Checks a job before it starts. Slow checks, such as a glob over many folders, are left to the job itself.</summary>
-[StatelessWorker]
+/// <remarks>A client repeats a slow call. The repetitions must not wait for each other, or delay later checks.</remarks>
+[StatelessWorker(1), Reentrant]
 [GrainType("jobcheck")]
 internal sealed class JobCheckGrain(CodeWorkers workers, TimeProvider time) : Grain, IJobCheckGrain
 {

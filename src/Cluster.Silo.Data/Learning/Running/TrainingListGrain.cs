@@ -4,7 +4,7 @@ using Orleans.Concurrency;
 namespace Cluster.Learning.Running;
 
 /// <summary>Asks all silos for their trainings.</summary>
-[StatelessWorker]
+[StatelessWorker(1), Reentrant]
 [GrainType("traininglist")]
 internal sealed class TrainingListGrain(LearningServices services) : Grain, ITrainingListGrain
 {

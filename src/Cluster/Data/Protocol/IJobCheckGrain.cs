@@ -5,6 +5,6 @@ namespace Cluster.Data;
 internal interface IJobCheckGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns a problem that would fail the job at its start, or null.</summary>
-    [Alias("Check"), Idempotent]
+    [Alias("Check"), Idempotent, ResponseTimeout("00:00:30")]
     Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken);
 }
