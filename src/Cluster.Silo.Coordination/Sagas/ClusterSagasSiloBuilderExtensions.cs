@@ -35,6 +35,7 @@ public static class ClusterSagasSiloBuilderExtensions
         services.AddSingleton<SiloCalls<ISagaHost>>();
         services.AddSingleton<SagaSilos>();
         services.AddSingleton<SagaServices>();
+        services.AddPlacementDirector<SagaPlacement, SagaDirector>();
         services.AddSingleton<ISagaProgress, SagaProgress>();
         services.AddHostedService<SagaWatch>();
         builder.AddOutboxHandler<CommittedStart, CommittedStartHandler>();

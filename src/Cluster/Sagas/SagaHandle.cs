@@ -88,16 +88,16 @@ public sealed class SagaHandle
     /// <exception cref="SagaTerminatedException">An operator terminated the saga.</exception>
     public async Task<SagaStatus> WaitAsync(CancellationToken cancellationToken = default)
     {
-        await foreach (var status in WatchAsync(cancellationToken).ConfigureAwait(false))
+        while (true)
         {
+            var status = await Grain.GetEndAsync(PollInterval, cancellationToken).ConfigureAwait(false) ?? throw Unknown();
+
             // Throw instead of returning, because callers assume that a saga that did not complete was compensated.
             if (status.State == SagaState.Terminated)
                 throw new SagaTerminatedException($"The saga {Id} has no result. {status.Failure}");
             if (status.IsFinal)
                 return status;
         }
-
-        throw new InvalidOperationException("A saga's watch ends with a final status.");
     }
 
     /// <summary>

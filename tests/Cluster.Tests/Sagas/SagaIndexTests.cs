@@ -22,7 +22,7 @@ public sealed class SagaIndexTests
         Assert.Empty(_index.Record(Entry("a", 1, isSettled: false)));
         Assert.False(_index.IsUnsettled("a"));
 
-        Assert.Equal([SagaIndex.Settled, 0], _index.Record(Entry("a", 2, isSettled: false)));
+        Assert.Equal([0], _index.Record(Entry("a", 2, isSettled: false)));
 
         Assert.True(_index.IsUnsettled("a"));
         Assert.Single(_index.All);
@@ -40,6 +40,43 @@ public sealed class SagaIndexTests
 
         Assert.Equal(SagaIndex.PageEntries, _index.All.Count());
         Assert.Equal(Time(1000 - SagaIndex.PageEntries + 1), _index.SettledSince);
+    }
+
+    /// <summary>The stored pages get only what the index asks to write, and a crash may follow each write.</summary>
+    [Fact]
+    public void Pages_AsTheyAreWritten_NeverLoseARunningSaga_AndTheLargeOneIsSeldomWritten()
+    {
+        var (stored, random, running) = (new SagaIndex(), new Random(1), new HashSet<int>());
+        var (settled, largeWrites) = (0, 0);
+        for (var number = 0; number < 1000; number++)
+        {
+            Record(number, isSettled: false);
+            running.Add(number);
+            foreach (var ended in running.Where(_ => random.Next(40) == 0).ToList())
+            {
+                running.Remove(ended);
+                Record(ended, isSettled: true);
+                settled++;
+            }
+        }
+
+        Assert.Equal(running.Select(number => $"{number}").Order(), stored.Unsettled.Select(entry => entry.Id).Order());
+        Assert.Equal(_index.All.OrderBy(entry => entry.Id), stored.All.OrderBy(entry => entry.Id));
+        Assert.InRange(stored.All.Count(entry => entry.IsSettled), SagaIndex.PageEntries, SagaIndex.PageEntries + SagaIndex.MovedTogether);
+        Assert.Equal(settled / SagaIndex.MovedTogether, largeWrites);
+
+        var oldest = stored.Page(SagaIndex.Settled)[0];
+        Assert.Equal([SagaIndex.Settled, 0], _index.Record(Entry(oldest.Id, 1000, isSettled: false)));
+
+        void Record(int number, bool isSettled)
+        {
+            foreach (var page in _index.Record(Entry($"{number}", number, isSettled)))
+            {
+                stored.Load(page, _index.Page(page));
+                largeWrites += page == SagaIndex.Settled ? 1 : 0;
+                Assert.All(running, other => Assert.True(stored.IsUnsettled($"{other}")));
+            }
+        }
     }
 
     /// <summary>A second read could end during a write, and pair the old pages with the new versions.</summary>

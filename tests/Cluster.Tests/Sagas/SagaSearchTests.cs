@@ -53,7 +53,7 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
     {
         var name = Guid.NewGuid().ToString("N")[..8];
         var ids = Enumerable.Range(0, int.MaxValue).Select(number => $"{name}-{number}").Where(id => SagaShards.Of(id) == 7)
-            .Take(SagaIndex.PageEntries + 5).ToList();
+            .Take(SagaIndex.PageEntries + (2 * SagaIndex.MovedTogether)).ToList();
         Assert.Null((await cluster.Sagas.FindAsync(new SagaFilter { Text = name }, 1, Token)).EndedSince);
         foreach (var some in ids.Chunk(20))
             await Task.WhenAll(some.Select(async id => await (await StartAsync("scripted", id)).WaitAsync(Token)));
@@ -62,7 +62,7 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
         SagaList found = null!;
         await Eventually.TrueAsync(
             async () => (found = await cluster.Sagas.FindAsync(
-                new SagaFilter { Text = $"{name}-" }, 1000, Token)) is { Total: SagaIndex.PageEntries, EndedSince: not null },
+                new SagaFilter { Text = $"{name}-" }, 1000, Token)) is { EndedSince: not null } && found.Total < ids.Count,
             "the shard lists as many as it can");
         var dropped = ids.Except(found.Sagas.Select(saga => saga.Id)).First();
 

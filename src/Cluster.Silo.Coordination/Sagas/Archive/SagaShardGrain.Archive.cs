@@ -27,11 +27,12 @@ internal sealed partial class SagaShardGrain
     private void ArchiveAtCheck(SagaIndex index)
     {
         // A shard that has never settled a saga has no pages.
-        if (index.Page(SagaIndex.Settled) is not [_, ..] settled)
+        var settled = index.All.Where(entry => entry.IsSettled).ToList();
+        if (settled is [] && index.Page(SagaIndex.Settled) is [])
             return;
 
         // The previous activation may have ended before it archived these.
-        foreach (var entry in _hasLookedForUnarchived ? [] : settled.Where(entry => !entry.IsPurged))
+        foreach (var entry in _hasLookedForUnarchived ? [] : settled)
             Archive.Add(entry.Id);
 
         _hasLookedForUnarchived = true;

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// Hosts one saga. Its record in a strong register is the source of truth, and every write is a compare-and-set. If two activations drive
 /// the same saga, the one that took over last continues, and the other stops at its next write.
 /// </summary>
-[Reentrant]
+[Reentrant, SagaPlacement]
 [GrainType("saga")]
 internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaGrain, IDisposable
 {
@@ -115,23 +115,11 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         return true;
     }
 
-    public async Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken)
-    {
-        await LoadAsync(cancellationToken);
-        if (Known is not { } record)
-        {
-            DeactivateIfUnknown();
-            return null;
-        }
+    public Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken) =>
+        StatusAfterAsync(() => known == Revision, wait, cancellationToken);
 
-        if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
-        {
-            await Task.WhenAny(_changed.Next, Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken));
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-
-        return Status();
-    }
+    public Task<SagaStatus?> GetEndAsync(TimeSpan wait, CancellationToken cancellationToken) =>
+        StatusAfterAsync(() => true, wait, cancellationToken);
 
     public async Task<IReadOnlyList<SagaStepRun>?> GetHistoryAsync(CancellationToken cancellationToken)
     {
@@ -190,6 +178,28 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         _noted = AsListed;
         ReportStatus();
         return SleepsUntil;
+    }
+
+    /// <summary>Returns the status when the saga has ended, the condition no longer holds, or the time is up.</summary>
+    private async Task<SagaStatus?> StatusAfterAsync(Func<bool> isWaiting, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        await LoadAsync(cancellationToken);
+        if (Known is not { } record)
+        {
+            DeactivateIfUnknown();
+            return null;
+        }
+
+        for (Task? timeUp = null; Known is { IsFinal: false } && isWaiting();)
+        {
+            timeUp ??= Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken);
+            if (await Task.WhenAny(timeUp, _changed.Next) == timeUp)
+                break;
+        }
+
+        // Another activation may have taken over meanwhile. The caller's next call gets the record from there.
+        cancellationToken.ThrowIfCancellationRequested();
+        return StatusOf(Known ?? record);
     }
 
     /// <summary>Loads the record, and drives the saga if it has not settled.</summary>
@@ -348,9 +358,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         _ = GrainFactory.GetGrain<ISagaShardGrain>(SagaShards.Of(Id)).NoteAsync(Id, record.State, needsAttention);
     }
 
-    private SagaStatus Status()
+    private SagaStatus StatusOf(SagaRecord record)
     {
-        var record = Known!;
         var steps = record.Steps.Select((step, index) =>
         {
             var run = _runs.GetValueOrDefault(index);

@@ -17,10 +17,13 @@ internal sealed class SagaIndex
     /// <summary>The page that holds the settled sagas.</summary>
     public const int Settled = Pages;
 
+    /// <summary>That page is full and costly to write. So settled sagas stay on their first page until it has this many.</summary>
+    public const int MovedTogether = 16;
+
     private readonly Dictionary<string, SagaEntry>[] _pages =
         [.. Enumerable.Range(0, Pages + 1).Select(_ => new Dictionary<string, SagaEntry>(StringComparer.Ordinal))];
 
-    public IEnumerable<SagaEntry> Unsettled => _pages.Take(Pages).SelectMany(page => page.Values);
+    public IEnumerable<SagaEntry> Unsettled => _pages.Take(Pages).SelectMany(page => page.Values).Where(entry => !entry.IsSettled);
 
     /// <summary>All entries, without duplicates. A saga that is moving between pages can be on both.</summary>
     public IEnumerable<SagaEntry> All =>
@@ -29,7 +32,7 @@ internal sealed class SagaIndex
     /// <summary>The time since which the list of settled sagas is complete, or null if their page is not yet full.</summary>
     public DateTimeOffset? SettledSince => _pages[Settled].Count < PageEntries ? null : _pages[Settled].Values.Min(entry => entry.EndedAt);
 
-    public bool IsUnsettled(string sagaId) => _pages.Take(Pages).Any(page => page.ContainsKey(sagaId));
+    public bool IsUnsettled(string sagaId) => FindPage(sagaId) is { } number && !_pages[number][sagaId].IsSettled;
 
     public IReadOnlyList<SagaEntry> Page(int number) => [.. _pages[number].Values];
 
@@ -54,39 +57,67 @@ internal sealed class SagaIndex
     private int[] Add(SagaEntry entry)
     {
         // A settled saga stays settled, unless its ID is reused after its record has expired.
-        var isUsedAgain = _pages[Settled].TryGetValue(entry.Id, out var earlier) && earlier.StartedAt < entry.StartedAt;
-        if ((earlier is not null && !isUsedAgain) || _pages.Take(Pages).Any(page => page.ContainsKey(entry.Id)))
+        var known = _pages.Select(page => page.GetValueOrDefault(entry.Id));
+        var hasSettled = known.Any(earlier => earlier is { IsSettled: true } && earlier.StartedAt >= entry.StartedAt);
+        if (hasSettled || IsUnsettled(entry.Id))
             return [];
-        var page = Array.FindIndex(_pages, 0, Pages, page => page.Count < PageEntries);
-        if (page < 0)
+
+        var page = FindPage(entry.Id) ?? FindPage(one => one.Count < PageEntries) ?? FindPage(one => one.Values.Any(IsSettled));
+        if (page is not { } number)
         {
             throw new ClusterException(
                 $"{Pages * PageEntries:N0} sagas of this shard (1 of {SagaShards.Count}) are in progress, which is its limit. "
                 + $"Start this one when others have ended.");
         }
-        _pages[page].Add(entry.Id, entry);
-        if (!isUsedAgain)
-            return [page];
-        _pages[Settled].Remove(entry.Id);
-        return [Settled, page];
+
+        _pages[number][entry.Id] = entry;
+        var isUsedAgain = _pages[Settled].Remove(entry.Id);
+        if (_pages[number].Count > PageEntries)
+            return MoveSettled(number);
+
+        return isUsedAgain ? [Settled, number] : [number];
     }
 
     private int[] Settle(SagaEntry entry)
     {
-        var running = Array.FindIndex(_pages, 0, Pages, page => page.ContainsKey(entry.Id));
-        var settled = _pages[Settled];
-        if (running < 0
-            && (settled.ContainsKey(entry.Id)
-                || (settled.Count >= PageEntries && settled.Values.Min(known => known.EndedAt) > entry.EndedAt)))
+        if (FindPage(entry.Id) is not { } number)
         {
-            return [];
-        }
-        settled[entry.Id] = entry;
-        if (settled.Count > PageEntries)
-            settled.Remove(settled.Values.MinBy(known => known.EndedAt)!.Id);
-        if (running < 0)
+            var isKnown = _pages[Settled].ContainsKey(entry.Id);
+            if (isKnown || SettledSince > entry.EndedAt)
+                return [];
+
+            Keep([entry]);
             return [Settled];
-        _pages[running].Remove(entry.Id);
-        return [Settled, running];
+        }
+
+        if (_pages[number][entry.Id] == entry)
+            return [];
+
+        _pages[number][entry.Id] = entry;
+        return _pages[number].Values.Count(IsSettled) < MovedTogether ? [number] : MoveSettled(number);
     }
+
+    private int[] MoveSettled(int number)
+    {
+        var ended = _pages[number].Values.Where(IsSettled).ToList();
+        ended.ForEach(entry => _pages[number].Remove(entry.Id));
+        Keep(ended);
+        return [Settled, number];
+    }
+
+    /// <summary>Adds entries to the page of settled sagas, and drops the earliest if it is full.</summary>
+    private void Keep(List<SagaEntry> entries)
+    {
+        var settled = _pages[Settled];
+        entries.ForEach(entry => settled[entry.Id] = entry);
+        foreach (var earliest in settled.Values.OrderBy(entry => entry.EndedAt).Take(settled.Count - PageEntries).ToList())
+            settled.Remove(earliest.Id);
+    }
+
+    private int? FindPage(string sagaId) => FindPage(page => page.ContainsKey(sagaId));
+
+    private int? FindPage(Predicate<Dictionary<string, SagaEntry>> suits) =>
+        Array.FindIndex(_pages, 0, Pages, suits) is >= 0 and var number ? number : null;
+
+    private static bool IsSettled(SagaEntry entry) => entry.IsSettled;
 }

@@ -24,6 +24,10 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("GetStatus"), Idempotent]
     Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken);
 
+    /// <summary>Returns the status as soon as the saga has ended, or after <paramref name="wait"/>. Null if there is no saga.</summary>
+    [Alias("GetEnd"), Idempotent]
+    Task<SagaStatus?> GetEndAsync(TimeSpan wait, CancellationToken cancellationToken);
+
     /// <summary>Returns the runs of all steps by start time, or null if the saga does not exist.</summary>
     [Alias("GetHistory"), Idempotent]
     Task<IReadOnlyList<SagaStepRun>?> GetHistoryAsync(CancellationToken cancellationToken);
