@@ -11,6 +11,7 @@ using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
 using Cluster.Benchmarks.Results;
+using Cluster.Benchmarks.Sagas;
 using Cluster.Benchmarks.Scale;
 using Cluster.Benchmarks.Sql;
 using Cluster.Benchmarks.Streams;
@@ -36,6 +37,7 @@ var arguments = new RootCommand("Measures Cluster beside its peers, in the same 
     LocksCommand.Create(),
     TransactionsCommand.Create(),
     OrleansSiloCommand.Create(),
+    SagasCommand.Create(),
     SqlBenchmarkCommand.Create(),
     StatementsCommand.Create(),
     SparkCommand.Create(),

@@ -19,6 +19,7 @@ internal static class PageTables
             $"{Transfers} --only uniform --peers memory,twophase",
             $"{Transfers} --only uniform --peers redis,postgres --kinds calls",
             $"{Transfers} --only skewed alone"),
+        new("sagas", "", ["rate", "cost"], "sagas"),
         new("distance", "round trips", ["round trips"], "distance") { Layout = PageLayout.Variants },
         new("wordcount", "seconds", ["time"], "wordcount", "wordcount --different --mb 98"),
         new("pipelines", "seconds", ["time"], "pipelines"),
