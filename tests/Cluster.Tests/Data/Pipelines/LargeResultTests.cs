@@ -22,16 +22,17 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
     [LongFact]
     public async Task Result_TooLargeForAList_ArrivesInOrder_AndLeavesNoPages()
     {
-        var abandoned = Path.Combine(PagesFolder, "abandoned");
-        await File.WriteAllTextAsync(abandoned, "", Token);
-        File.SetLastWriteTimeUtc(abandoned, DateTime.UtcNow.AddDays(-2));
         var texts = Texts();
 
         var error = await Assert.ThrowsAsync<JobFailedException>(() => texts.ToListAsync(Token));
 
         Assert.Contains("ToAsyncEnumerable", error.Message, StringComparison.Ordinal);
         Assert.Equal(Enumerable.Range(0, Items).Reverse().Select(Noise), await texts.ToAsyncEnumerable(Token).ToListAsync(Token));
-        Assert.Equal([abandoned], Pages);
+        Assert.Empty(Pages);
+
+        var abandoned = Path.Combine(PagesFolder, "abandoned");
+        await File.WriteAllTextAsync(abandoned, "", Token);
+        File.SetLastWriteTimeUtc(abandoned, DateTime.UtcNow.AddDays(-2));
         await cluster.Silos.Silos[0].ServiceProvider.GetRequiredService<TemporaryFiles>().SweepAsync(Token);
         Assert.Empty(Pages);
     }
