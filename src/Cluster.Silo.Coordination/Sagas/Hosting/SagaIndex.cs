@@ -17,7 +17,7 @@ internal sealed class SagaIndex
     /// <summary>The page that holds the settled sagas.</summary>
     public const int Settled = Pages;
 
-    /// <summary>That page is full and costly to write. So settled sagas stay on their first page until it has this many.</summary>
+    /// <summary>Settled sagas stay on their first page until it has this many, so that the large page is written less often.</summary>
     public const int MovedTogether = 16;
 
     private readonly Dictionary<string, SagaEntry>[] _pages =

@@ -18,7 +18,7 @@ internal sealed record TableCopies(IReadOnlyList<JoinedTable> Tables, long? Stam
 /// <summary>Keeps a silo's copies of the tables and files that a stream joins up to date.</summary>
 /// <param name="stored">The copies that the stream stored. Those without their query stay as they are.</param>
 /// <param name="folder">The folder of relative paths.</param>
-/// <param name="types">Sees the types of their columns.</param>
+/// <param name="types">Checks the query again when a column gets another source type.</param>
 /// <param name="workers">The workers.</param>
 /// <param name="newBinder">Creates a binder.</param>
 internal sealed class CurrentTables(

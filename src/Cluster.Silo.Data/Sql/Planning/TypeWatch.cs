@@ -10,8 +10,8 @@ internal interface ITypedSource
 }
 
 /// <summary>
-/// Has a stream's query checked again when a column has another <see cref="Cluster.Sql.Protocol.SourceType"/> than it was planned with. A
-/// migration can cause that, and a plan that 0.5.0 stored has no such types.
+/// Checks a stream's query again when a column's <see cref="Cluster.Sql.Protocol.SourceType"/> differs from the planned one. A migration
+/// can change that type, and a plan that 0.5.0 stored has none.
 /// </summary>
 internal sealed class TypeWatch(Func<CancellationToken, Task> checkQuery)
 {
