@@ -51,6 +51,9 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// </summary>
     string? Waiting => null;
 
+    /// <summary>Whether <see cref="Waiting"/> is a fault that lasts until a person acts.</summary>
+    bool IsBlocked => false;
+
     /// <summary>
     /// The unreadable event that the last read stopped at, or null. That read gave the events before it, and <see cref="Position"/> is
     /// before it. The caller then calls <see cref="PassBad"/> or disposes of the reader. The same event always has the same place and text.

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.Json;
@@ -24,10 +25,14 @@ internal sealed record TableCopies(IReadOnlyList<JoinedTable> Tables, long? Stam
 internal sealed class CurrentTables(
     IReadOnlyList<JoinedTable> stored, string folder, TypeWatch types, QueryWorkers workers, Func<QueryBinder> newBinder)
 {
+    /// <summary>How often a stream without events looks at its tables.</summary>
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(10);
+
     private readonly Dictionary<string, WorkerFrame> _names = [];
     private readonly Lock _lock = new();
     private Task<TableCopies> _running = Task.FromResult(new TableCopies(stored));
     private Task<TableCopies>? _next;
+    private long _updatedAt;
 
     /// <summary>The result of the last update that succeeded.</summary>
     public TableCopies Last { get; private set; } = new(stored);
@@ -44,6 +49,11 @@ internal sealed class CurrentTables(
             return (_next ??= Task.Run(RunNextAsync, CancellationToken.None)).WaitAsync(cancellationToken);
     }
 
+    /// <summary>Updates the copies, unless an update has just succeeded.</summary>
+    /// <inheritdoc cref="UpdateAsync" path="/exception"/>
+    public Task UpdateIfDueAsync(CancellationToken cancellationToken) =>
+        Stopwatch.GetElapsedTime(_updatedAt) > IdlePeriod ? UpdateAsync(cancellationToken) : Task.CompletedTask;
+
     /// <summary>Returns the stamp of the current tables, or null while they cannot be read.</summary>
     public async Task<long?> TryUpdateAsync(CancellationToken cancellationToken)
     {
@@ -53,7 +63,7 @@ internal sealed class CurrentTables(
         }
         catch (ClusterException)
         {
-            // Failed epochs would end the stream. The next event that is read reports the error.
+            // Failed epochs would end the stream. The next read of the source reports the error.
             return null;
         }
     }
@@ -66,7 +76,9 @@ internal sealed class CurrentTables(
 
         try
         {
-            return Last = await CopyIfChangedAsync().ConfigureAwait(false);
+            Last = await CopyIfChangedAsync().ConfigureAwait(false);
+            _updatedAt = Stopwatch.GetTimestamp();
+            return Last;
         }
         catch (Exception e) when (e is TableException or InputException or IOException)
         {

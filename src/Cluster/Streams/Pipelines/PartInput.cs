@@ -14,6 +14,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
 
     private (string Reason, long Since)? _waiting;
     private Exception? _failure;
+    private long? _blockedSince;
     private bool _hasReachedAnEnd;
 
     /// <summary>The part's name among those of all sources.</summary>
@@ -54,7 +55,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>The reason why the part cannot be read, or null.</summary>
     public string? ProblemAt(long now) => _failure?.Message ?? (now - _waiting?.Since > NotableWait ? _waiting?.Reason : null);
 
-    public bool HasFaultAt(long now) => _failure is not null && now - BehindSince > FaultAfter;
+    public bool HasFaultAt(long now) => _failure is null ? now - _blockedSince > NotableWait : now - BehindSince > FaultAfter;
 
     /// <summary>Records a failed read. The status shows it until the part makes progress again.</summary>
     public void Fail(Exception failure, long now)
@@ -89,7 +90,8 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
         HasCaughtUp |= (isAtEnd || (hasCaughtUp && _hasReachedAnEnd)) && !read.IsLoading;
         _hasReachedAnEnd |= hasCaughtUp;
         BehindSince = hasCaughtUp ? null : BehindSince ?? now;
-        if (read.Waiting is { } reason && count == 0)
+        _blockedSince = read.IsBlocked ? _blockedSince ?? now : null;
+        if (read.Waiting is { } reason && (count == 0 || read.IsBlocked))
             _waiting = (reason, _waiting?.Since ?? now);
         else
             _waiting = null;
@@ -103,14 +105,15 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
 
     protected ReadEnd EndOf<T>(IStreamReader<T> reader, bool hasMore, DeadLetter? passed) => new(
         reader.Position, hasMore, reader.Waiting, reader.HasEnded, passed,
-        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero, reader.Origin, reader.IsLoading);
+        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero, reader.Origin, reader.IsLoading, reader.IsBlocked);
 
     protected static bool MayPass<T>(IStreamReader<T> reader, DeadLetter bad, BadEvents policy) =>
         reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad);
 
     /// <summary>A reader's state after a read. <paramref name="Bad"/> is an event that the reader has skipped.</summary>
     protected sealed record ReadEnd(
-        string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness, string? Origin, bool IsLoading);
+        string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness, string? Origin, bool IsLoading,
+        bool IsBlocked);
 }
 
 /// <inheritdoc cref="PartInput"/>

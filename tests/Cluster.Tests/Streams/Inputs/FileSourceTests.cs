@@ -292,6 +292,7 @@ public sealed class FileSourceTests : IDisposable
 
         Assert.Empty(await ReadAsync(run));
         Assert.Contains("Use Sheet in CsvOptions", run.Waiting);
+        Assert.Contains(run.Readers, reader => reader.IsBlocked);
     }
 
     /// <summary>An upgrade finds the position of a source or sink by this text.</summary>

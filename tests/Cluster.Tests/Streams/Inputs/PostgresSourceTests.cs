@@ -290,6 +290,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
 
         Assert.Empty(await ReadAsync(reader));
         Assert.Contains("setval('t_id_seq'", reader.Waiting);
+        Assert.True(reader.IsBlocked);
         await ExecuteAsync("SELECT setval('t_id_seq', 1000);" + Four);
         Assert.Equal([.. later, 4], await ReadAsync(reader));
     }

@@ -1,6 +1,5 @@
 using Cluster.Silo.Streams.Mirrors;
 using Cluster.Silo.Streams.Outputs;
-using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Tests.Streams.Statements;
 using Microsoft.Extensions.DependencyInjection;
@@ -46,17 +45,22 @@ public sealed class LaterTypeTests(StreamSilos silos, PostgresForStreams server)
         await Sql.RunAsync($"CREATE TABLE {Table} AS FROM (VALUES (1, '$9.00'), (2, '$10.00')) t(id, price)");
         await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT price, count(*) AS n {from} GROUP BY price");
         await Sql.RunAsync($"CREATE STREAM {Table}_top AS SELECT max(price) AS top {from}");
+        await Sql.RunAsync($"CREATE STREAM {Table}_next AS SELECT max(price) AS top FROM follow_view('{Name}')");
         await Sql.BecomesAsync($"FROM {Table}_top", "$9.00");
+        await Sql.BecomesAsync($"FROM {Table}_next", "$9.00");
 
         await Silos.Silos[0].Services.GetRequiredService<KeyedTables>().PublishAsync(Table, new("earlier", 1), AddTypesAsync, Token);
+
+        foreach (var stream in (string[])[$"{Table}_top", $"{Table}_next"])
+        {
+            await Sql.FailsSoonAsync($"FROM {stream}", "The stream was planned with other types. The column price has the type money");
+            await Sql.RunAsync($"DROP STREAM {stream}");
+        }
+
         await Sql.RunAsync($"INSERT INTO {Table} VALUES (3, '$10.00')");
         await File.AppendAllTextAsync(log, "3\n", Token);
-
-        await Sql.ReportsAsync("The stream was planned with other types. The column price has the type money");
         await Sql.BecomesAsync($"FROM {Name}", "$10.00,2; $9.00,1");
-        await Eventually.GivesAsync(
-            async () => await Record.ExceptionAsync(() => Sql.TextAsync($"FROM {Table}_top")), error => error is SqlFailedException);
-        await Sql.RunAsync($"DROP STREAM {Table}_top");
+        await Sql.RefusesAsync($"SELECT max(price) FROM {Name}", "The column price has the type money");
 
         static Task AddTypesAsync(Silo.Sql.Statements.ChangeRun run)
         {

@@ -40,6 +40,20 @@ public sealed class EveryEventTests(StreamSilos cluster) : IDisposable
     }
 
     [LongFact]
+    public async Task View_OfAFollowedTableThatLostRows_FailsItsReaders()
+    {
+        await Sql.RunAsync("CREATE TABLE dues AS FROM range(3) t(n)");
+        await Sql.RunAsync("CREATE STREAM owed AS SELECT sum(n) FROM follow_table('dues')");
+        await Sql.BecomesAsync("FROM owed", "3");
+
+        await Sql.RunAsync("DELETE FROM dues WHERE n = 2");
+
+        await Sql.FailsSoonAsync("FROM owed", "of the table dues deletes or replaces rows");
+        Assert.Equal("3", await Sql.TextAsync("FROM stale.owed"));
+        await Sql.RunAsync("DROP STREAM owed");
+    }
+
+    [LongFact]
     public async Task Event_BeforeItsRow_IsJoinedOnce_AlsoAfterAStop()
     {
         var (log, output) = (_folder.Write("1.log", "a\nb\nc\nb\n"), _folder.File("out.csv"));

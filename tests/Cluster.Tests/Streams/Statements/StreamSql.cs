@@ -36,6 +36,11 @@ internal static class StreamSql
         }
     }
 
+    /// <summary>Waits until a query fails for the reason.</summary>
+    public static Task FailsSoonAsync(this ClusterSql sql, string query, string reason) => Eventually.GivesAsync(
+        async () => await Record.ExceptionAsync(() => sql.TextAsync(query)),
+        error => error is SqlFailedException && error.Message.Contains(reason, StringComparison.Ordinal));
+
     /// <summary>Waits until the output of SHOW STREAMS contains the text.</summary>
     public static Task ReportsAsync(this ClusterSql sql, string text) =>
         Eventually.GivesAsync(() => RowsAsync(sql, "SHOW STREAMS"), rows => rows.Contains(text, StringComparison.Ordinal));

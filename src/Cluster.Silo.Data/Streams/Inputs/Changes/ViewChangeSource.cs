@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Cluster.Silo.Files.Records;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Streams;
@@ -14,7 +15,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <summary>The differences between successive reads of a view. Each is stored before it is emitted, and belongs to one epoch.</summary>
 internal sealed class ViewChangeSource<T>(
     ViewChanges<T> view, StreamServices services, StreamFinder finder, ViewReader views, RowPipelines joins)
-    : IStreamSource<RowChange<T>>, IOwningSource
+    : IStreamSource<RowChange<T>>, IOwningSource, ITypedSource
 {
     /// <summary>The maximum number of documents in a position.</summary>
     private const int MaxDocuments = 100;
@@ -35,6 +36,8 @@ internal sealed class ViewChangeSource<T>(
     } = null!;
 
     public int Number { get; set; }
+
+    public TypeWatch? Types { get; set; }
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => new(["changes"]);
 
@@ -89,6 +92,10 @@ internal sealed class ViewChangeSource<T>(
         }
 
         var (stream, _) = await finder.FindViewAsync(view.Name, stop) ?? throw Missing();
+        var typed = (stream.Plan.SourceTypes ?? []).Select(column => (column.Key, (string?)null, (string?)column.Value));
+        if (Types is not null)
+            await Types.SeeAsync(view.Name, typed, stop);
+
         return stream.HasFault
             ? throw new ClusterException($"The view {view.Name} is stale, as a fault has stopped its stream {stream.Plan.Name}.")
             : ((stream.Plan.Revision, stream.Run, stream.Epoch), stream.IsFilling, ReadViewAsync);

@@ -48,6 +48,8 @@ internal sealed class TableReader<T>(
 
     public string? Waiting { get; private set; }
 
+    public bool IsBlocked => Waiting is not null;
+
     public DeadLetter? Bad { get; private set; }
 
     public void PassBad() => (_at, Bad) = (_at with { Row = _at.Row + 1 }, null);

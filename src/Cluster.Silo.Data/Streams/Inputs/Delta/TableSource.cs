@@ -44,7 +44,16 @@ internal sealed class TableSource<T>(
         return new TableReader<T>(this, tables, start, Parse ?? (json => (T)record!.Parse(json)!), time);
     }
 
-    public Task<TableSnapshot> NewestAsync(CancellationToken cancellationToken) => catalog.ReadAsync(Name, null, cancellationToken);
+    /// <exception cref="ClusterException">The query cannot use the source types that the table has now.</exception>
+    public async Task<TableSnapshot> NewestAsync(CancellationToken cancellationToken)
+    {
+        var table = await catalog.ReadAsync(Name, null, cancellationToken);
+        var typed = (Columns ?? []).Select(column => (column.Name, column.SourceType, table.Schema.Find(column.Name)?.SourceType));
+        if (Types is not null)
+            await Types.SeeAsync(Name, typed, cancellationToken);
+
+        return table;
+    }
 
     /// <summary>Writes a page of the files' rows, in order, to a new folder. Returns the path of the JSON lines.</summary>
     public async Task<string> ConvertAsync(
@@ -62,10 +71,6 @@ internal sealed class TableSource<T>(
             throw new TableException($"The query uses all columns, but version {table.Version} of the table {Name} has new ones. "
                 + "Create the stream again. A query that names its columns ignores new ones.");
         }
-
-        var typed = columns.Select(column => (column.Name, column.SourceType, table.Schema.Find(column.Name)!.SourceType));
-        if (Types is not null)
-            await Types.SeeAsync(Name, typed, cancellationToken);
 
         var inputs = new QueryInputs();
         inputs.Tables.Add(await TableInputs.PinAsync(Name, table, files, new StoreListing(stores, inputs), cancellationToken));

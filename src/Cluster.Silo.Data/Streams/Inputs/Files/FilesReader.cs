@@ -49,6 +49,8 @@ internal sealed class FilesReader<T> : IStreamReader<T>, IDisposable
 
     public string? Waiting { get; private set; }
 
+    public bool IsBlocked { get; private set; }
+
     public string? Title => _tracked.LastOrDefault()?.Progress.Path;
 
     public bool HasEnded => _found?[_part].All(file => file.IsRotated || IsSetAside(file)) == true;
@@ -161,7 +163,8 @@ internal sealed class FilesReader<T> : IStreamReader<T>, IDisposable
             }
         }
 
-        _unopened = own.Find(found => found.Waiting is not null)?.Waiting;
+        var unopened = own.Where(found => found.Waiting is not null).MaxBy(found => found.NeedsOption);
+        (_unopened, IsBlocked) = (unopened?.Waiting, unopened is { NeedsOption: true });
         var mayBegin = own.Where(found => found.Part is not null).ExceptBy(GapPaths, found => found.Path);
         foreach (var found in mayBegin.Where(found => !IsTracked(found.Key) && !IsCopy(found, own)))
             Begin(found);

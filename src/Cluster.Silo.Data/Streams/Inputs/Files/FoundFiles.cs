@@ -26,6 +26,9 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
     /// <summary>Why a file that is being written has no part yet; null if it holds no event.</summary>
     public string? Waiting { get; init; }
 
+    /// <inheritdoc cref="InputException.NeedsOption"/>
+    public bool NeedsOption { get; init; }
+
     /// <summary>Why a file cannot be read although nothing is left to wait for, or null.</summary>
     public string? Damage { get; init; }
 }
@@ -303,7 +306,7 @@ internal sealed class FoundFiles(
             var mayGrow = exists && !file.IsQuiescent;
             var mayBeRead = mayGrow && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
             if (mayBeRead || e.NeedsOption)
-                return file with { Waiting = e.Message };
+                return file with { Waiting = e.Message, NeedsOption = e.NeedsOption };
 
             // The stream has followed such a log under its earlier names, and reports a gap if it missed its end.
             var wasFollowed = RotatedLogs.HasOtherCompression(file.Path) && RotatedLogs.IsGeneration(file.Path)

@@ -38,6 +38,8 @@ internal sealed class PostgresRowReader<T>(
 
     public string? Waiting { get; private set; }
 
+    public bool IsBlocked { get; private set; }
+
     public DeadLetter? Bad { get; private set; }
 
     private string Unread => $"FROM {table.Quoted} t WHERE {_key} {(_at.Taken > 0 ? ">=" : ">")} $1";
@@ -52,7 +54,7 @@ internal sealed class PostgresRowReader<T>(
 
     public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
-        (Waiting, Bad) = (null, null);
+        (Waiting, IsBlocked, Bad) = (null, false, null);
         _keys.Clear();
         var hasMore = false;
         await using var connection = await connect(cancellationToken);
@@ -105,6 +107,7 @@ internal sealed class PostgresRowReader<T>(
             {
                 Waiting = $"{table.Quoted} has the key {top}, but its sequence is at {state.LastKey}. Rows with keys up to {_at.Key} are "
                     + $"not read any more. Run SELECT setval('{state.Sequence}', {top}), or drop the default of {key.Name}.";
+                IsBlocked = true;
                 return false;
             }
 

@@ -3,16 +3,23 @@ using Cluster.Formats;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Sql;
+using Cluster.Sql.Protocol;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Sql.Statements;
 
-/// <summary>Checks the query of a stored stream with the types that its columns have now. See <see cref="TypeWatch"/>.</summary>
-internal sealed class QueryRecheck(SourceColumns columns, DatabaseColumns databases, QueryWorkers workers, Func<QueryBinder> newBinder)
+/// <summary>
+/// Checks the query of a stored stream with the types that its columns have now, and gives them to its view. See <see cref="TypeWatch"/>.
+/// </summary>
+internal sealed class QueryRecheck(
+    SourceColumns columns, DatabaseColumns databases, QueryWorkers workers, Func<QueryBinder> newBinder, StreamFinder finder,
+    IGrainFactory grains)
 {
     /// <exception cref="ClusterException">CREATE STREAM would refuse the query, or a source cannot be read.</exception>
     public async Task RunAsync(StreamCode code, CancellationToken stop)
@@ -33,12 +40,28 @@ internal sealed class QueryRecheck(SourceColumns columns, DatabaseColumns databa
             var session = new PlanningSession(workers, newBinder, folder, stop);
             var tree = new StreamTree(session, sources);
             await tree.ParseAsync(create.Query.Text);
-            await session.CheckAsync(tree.Root);
+            await RetypeViewAsync(create.Name, code, await session.CheckAsync(tree.Root), stop);
         }
         catch (TableException e)
         {
             throw new ClusterException($"The stream was planned with other types. {e.Message} Drop the stream and create it again.");
         }
+    }
+
+    private async Task RetypeViewAsync(string name, StreamCode code, IReadOnlyList<ResultColumn> result, CancellationToken stop)
+    {
+        if (await finder.LocateAsync(name, stop) is not { Plan: var plan } || plan.Sql != code.Sql)
+            return;
+
+        var types = new Dictionary<string, string>(plan.SourceTypes ?? []);
+        var changed = result.Where(one => one.SourceType is not null && one.SourceType != types.GetValueOrDefault(one.Name)).ToList();
+        if (changed.Count == 0)
+            return;
+
+        // If another revision wins, its run checks the query again.
+        changed.ForEach(column => types[column.Name] = column.SourceType!);
+        var next = plan with { SourceTypes = types, Revision = Guid.NewGuid() };
+        await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(name).ReviseAsync(plan.Revision, next, stop), stop);
     }
 
     private async Task<FollowedSource> FindAsync(StreamCode code, int number, SqlSource given, CancellationToken stop) => given.Kind switch
