@@ -144,9 +144,8 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
                 }
             }
 
-            // Write a saga's new page before its old one, so that the saga is always on at least one page.
-            changed.Sort(static (one, other) => other.CompareTo(one));
-            if (await WritePagesAsync(index, changed.Distinct()))
+            // A saga's new page comes before its old one, so that it is always on a page. The others are created without a gap.
+            if (await WritePagesAsync(index, changed.Distinct().OrderBy(page => page == SagaIndex.Settled ? -1 : page)))
                 return;
 
             _index = null;
@@ -184,17 +183,23 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
 
     private async Task<SagaIndex> ReadAsync()
     {
-        var read = await services.Registers.ReadReservedAsync<SagaPage>(
-            [.. Enumerable.Range(0, SagaIndex.Pages + 1).Select(Name)], _stopping.Token);
+        // Most shards never need a second page. Reading all of them would take 2,112 operations for each check of the cluster.
+        var read = await ReadPagesAsync([0, 1, SagaIndex.Settled]);
+        if (read[Name(1)].Exists)
+            read = await ReadPagesAsync(Enumerable.Range(0, SagaIndex.Pages + 1));
+
         var index = new SagaIndex();
         for (var page = 0; page <= SagaIndex.Pages; page++)
         {
-            var found = read[Name(page)];
-            _versions[page] = found.Exists ? found.Version : RegisterVersion.None;
-            index.Load(page, found.Value?.Entries ?? []);
+            var found = read.GetValueOrDefault(Name(page));
+            _versions[page] = found is { Exists: true } ? found.Version : RegisterVersion.None;
+            index.Load(page, found?.Value?.Entries ?? []);
         }
 
         return _index = index;
+
+        Task<IReadOnlyDictionary<string, RegisterValue<SagaPage>>> ReadPagesAsync(IEnumerable<int> pages) =>
+            services.Registers.ReadReservedAsync<SagaPage>([.. pages.Select(Name)], _stopping.Token);
     }
 
     /// <summary>
