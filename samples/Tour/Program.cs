@@ -14,7 +14,7 @@ builder.Logging.ClearProviders(); // keep logs out of the tour's output
 builder.AddServiceDefaults();
 builder.Services.AddCluster(builder.Configuration);
 using var host = builder.Build();
-using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
 try
 {
     await host.StartAsync(deadline.Token);
@@ -60,7 +60,7 @@ try
 catch (Exception e) when (e is ClusterException or OperationCanceledException)
 {
     // The AppHost and the dashboard report the last line of standard error as the cause, so write nothing else there.
-    var cause = e is ClusterException ? e.Message.ReplaceLineEndings(" ") : "no answer within two minutes.";
+    var cause = e is ClusterException ? e.Message.ReplaceLineEndings(" ") : "no answer within five minutes.";
     Console.Error.WriteLine($"The tour ends here: {cause}");
     if (Command is { } cluster)
     {

@@ -142,11 +142,18 @@ public sealed class RunningCluster : IAsyncLifetime
         await Polling.UntilAsync(
             () => Http.GetFromJsonAsync<JsonElement>("api/health"),
             health => health.GetProperty("status").GetString() == "Healthy" && health.GetProperty("activeSilos").GetInt32() == silos,
-            $"a healthy cluster of {silos} silos");
+            $"a healthy cluster of {silos} silos",
+            StartTimeout);
 
         // Health covers only the silos. After they start on a busy machine, the shards may need longer than a call's deadline.
         foreach (var list in (string[])["api/registers", "api/locks", "api/sagas", "api/transactions"])
-            await Polling.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
+            await Polling.UntilAsync(() => ProblemOfAsync(list), problem => problem is null, $"{list} to answer", StartTimeout);
+
+        async Task<string?> ProblemOfAsync(string list)
+        {
+            using var answer = await Http.GetAsync($"{list}?limit=1");
+            return answer.IsSuccessStatusCode ? null : await answer.Content.ReadAsStringAsync();
+        }
     }
 
     /// <summary>Runs the CLI against this cluster.</summary>
