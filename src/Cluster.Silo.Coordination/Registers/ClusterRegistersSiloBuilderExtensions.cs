@@ -58,6 +58,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<IDiskStatus>(provider => provider.GetRequiredService<RegisterSpace>());
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
+        services.AddSingleton<ReplicaVoter>();
         services.AddLifecycleParticipant<RegisterDispatcher>();
         services.AddSingleton<ILocalRegisters>(provider => provider.GetRequiredService<RegisterDispatcher>());
         services.AddLifecycleParticipant<RegisterMaster>();

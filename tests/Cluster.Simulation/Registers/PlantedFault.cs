@@ -40,4 +40,13 @@ internal enum PlantedFault
 
     /// <summary>A leader proposes on the value that it remembers as if it had just read it.</summary>
     LeadsUnguarded,
+
+    /// <summary>A replica accepts a proposal that no quorum has prepared, although it holds an open one.</summary>
+    AcceptsUnprepared,
+
+    /// <summary>A proposer's own replica accepts such a proposal before any other has.</summary>
+    AcceptsOwnProposalFirst,
+
+    /// <summary>A replica votes in a client's read although it holds an open proposal.</summary>
+    VotesOverOpenProposal,
 }

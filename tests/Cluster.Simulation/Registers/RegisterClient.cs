@@ -1,3 +1,4 @@
+using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Simulation.Engine;
 using Cluster.TestKit.Histories;
@@ -137,12 +138,39 @@ internal sealed class RegisterClient
                         break;
                 }
             });
+        var isStrongRead = kind == RegisterEvent.Operation.Read && bound == 0;
+        if (begun && isStrongRead && _registers.SavesRoundTrips)
+            AskForVotes(register, agreed => Over(call with { End = World.Now.Ticks, Observed = Number(agreed.Value) }));
+
         if (begun)
             World.Schedule(Timeout, () => Over(call));
         else if (_client < 1000)
             Next();
         else
             World.Schedule(TimeSpan.FromMilliseconds(20), () => Call(register, kind));
+    }
+
+    /// <summary>Each silo gets the question at another time, if at all.</summary>
+    private void AskForVotes(string register, Action<RegisterReply> onAgreed)
+    {
+        List<RegisterReply> votes = [];
+        foreach (var silo in _registers.Silos.Where(_ => World.Random.Chance(0.6)))
+        {
+            World.Schedule(World.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
+            {
+                if (silo is { IsUp: true, IsPaused: false })
+                    ((SiloProcess)silo.Process!).Vote(register, Count);
+            });
+        }
+
+        void Count(RegisterReply vote)
+        {
+            votes.Add(vote);
+            if (ReplicaVote.FindAgreed(votes) is not { } agreed)
+                return;
+            _registers.ReadsByVotes++;
+            onAgreed(agreed);
+        }
     }
 
     private static long Number(byte[]? value) => value is null ? 0 : BitConverter.ToInt64(value);

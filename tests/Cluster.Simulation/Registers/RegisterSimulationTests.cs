@@ -11,6 +11,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(400, world => RegisterWorld.Run(world));
         output.WriteLine(summary.ToString());
         Assert.True(summary["reads behind"] > 0, "No read with a bound on versions was ever behind: the bound was not put to the test.");
+        Assert.True(summary["reads by votes"] > 0, "No quorum of replicas has ever answered a client itself.");
         Assert.True(summary["overtaken and found"] > 0, "Of no change that was overtaken it was found out what became of it.");
     }
 
@@ -57,6 +58,9 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.AcceptsOldEpochs, "not linearizable", 542)]
     [InlineData(PlantedFault.ConfirmsOverOpenProposal)]
     [InlineData(PlantedFault.LeadsUnguarded)]
+    [InlineData(PlantedFault.AcceptsUnprepared)]
+    [InlineData(PlantedFault.AcceptsOwnProposalFirst)]
+    [InlineData(PlantedFault.VotesOverOpenProposal)]
     [InlineData(PlantedFault.AnswersBeforeSync)]
     [InlineData(PlantedFault.VotesBeforeCaughtUp)]
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]

@@ -41,6 +41,12 @@ internal sealed partial class RegisterWorld
 
     public PlantedFault Fault { get; }
 
+    /// <summary>Whether proposers prepare on their own replica, and clients read from replicas. Other faults show sooner without.</summary>
+    public bool SavesRoundTrips => Fault is PlantedFault.None or >= PlantedFault.AcceptsUnprepared;
+
+    /// <summary>How many reads a quorum of votes has answered.</summary>
+    public int ReadsByVotes { get; set; }
+
     /// <summary>Whether the store loses the configuration record once during the run.</summary>
     public bool LosesMap { get; }
 
@@ -278,6 +284,7 @@ internal sealed partial class RegisterWorld
             .With("partitions", _partitions)
             .With("lost maps", _lostMaps)
             .With("overtaken and found", _found)
+            .With("reads by votes", ReadsByVotes)
             .With("configurations", _journals.Values.Max(journal => EpochOf(journal).Epoch));
     }
 }

@@ -1,3 +1,5 @@
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Simulation.Engine;
 
@@ -93,11 +95,31 @@ internal sealed class SiloProcess : ISimulatedProcess
         return true;
     }
 
+    /// <summary>Answers a client that reads from this replica alone, unless it abstains.</summary>
+    public void Vote(string register, Action<RegisterReply> answer)
+    {
+        if (_configuration is not { } configuration || !configuration.Members.Any(IsOwn))
+            return;
+        var result = _replica.Handle(new ReadRequest(configuration.Epoch, register));
+        var response = _registers.Fault == PlantedFault.VotesOverOpenProposal
+            ? result.Response with { State = result.Response.State with { Accepted = null } }
+            : result.Response;
+        var vote = new ReplicaVote(configuration.Epoch, [.. configuration.Members.Take(configuration.Quorum).Select(one => one.Name)]);
+        Hold(result, () =>
+        {
+            if (response.Settled is { } value)
+                answer(new RegisterReply(RegisterReplyKind.Done, value.Version.ToVersion(), value.Value, _node.Name, Vote: vote));
+        });
+    }
+
     /// <summary>Half of the proposers read from only some of the replicas, with varying preference orders.</summary>
-    private static RegisterProposer NewProposer(string register, long id, ReplicaConfiguration configuration) =>
-        id % 2 == 0
-            ? new RegisterProposer(register, id, configuration)
-            : new RegisterProposer(register, id, configuration) { Rank = silo => (silo[^1] + (int)id) % 3 };
+    private RegisterProposer NewProposer(string register, long id, ReplicaConfiguration configuration) => new(register, id, configuration)
+    {
+        Rank = id % 2 == 0 ? null : silo => (silo[^1] + (int)id) % 3,
+        OwnReplica = _registers.SavesRoundTrips ? current => current.Members.FirstOrDefault(IsOwn)?.Name : null,
+    };
+
+    private bool IsOwn(ReplicaMember member) => member.Name == _node.Name;
 
     private void OnCall(SimulatedNode from, CallMessage message)
     {
@@ -107,6 +129,8 @@ internal sealed class SiloProcess : ISimulatedProcess
             request = request with { Epoch = _replica.Epoch };
         if (_registers.Fault == PlantedFault.LeadsUnguarded && request is ProposeRequest propose)
             request = propose with { Proposal = propose.Proposal with { Guarded = false } };
+        if (_registers.Fault == PlantedFault.AcceptsUnprepared && request is ProposeRequest unprepared)
+            request = unprepared with { Prepares = false };
         var result = _replica.Handle(request);
         Hold(result, () => World.Network.Send(_node, from, new AnswerMessage(message.Proposer, _node.Name, call.Attempt, result.Response)));
     }
@@ -203,6 +227,8 @@ internal sealed class SiloProcess : ISimulatedProcess
         {
             foreach (var call in calls)
             {
+                if (_registers.Fault == PlantedFault.AcceptsOwnProposalFirst && call.Request is ProposeRequest { Prepares: true })
+                    Hold(_replica.Handle(call.Request), () => { });
                 if (_registers.Fault == PlantedFault.SkipsWriteBack && _readers.Contains(proposer.Id) && call.Request is not ReadRequest)
                 {
                     proposer.Receive(

@@ -20,6 +20,7 @@ internal static class ReplicaMessages
         Prepare = 3,
         Propose = 4,
         Commit = 5,
+        PrepareAndPropose = 6,
     }
 
     private enum Form : byte
@@ -97,6 +98,7 @@ internal static class ReplicaMessages
             ReadRequest => Kind.Read,
             StoreRequest => Kind.Store,
             PrepareRequest => Kind.Prepare,
+            ProposeRequest { Prepares: true } => Kind.PrepareAndPropose,
             ProposeRequest => Kind.Propose,
             CommitRequest => Kind.Commit,
             _ => throw new ArgumentException($"There is no message for the request {request.GetType().Name}.", nameof(call)),
@@ -137,10 +139,15 @@ internal static class ReplicaMessages
             Kind.Read => new ReadRequest(epoch, register),
             Kind.Store => new StoreRequest(epoch, register, reader.ReadVersioned()),
             Kind.Prepare => new PrepareRequest(epoch, register, reader.ReadBallot()),
-            Kind.Propose => new ProposeRequest(
-                epoch, register, reader.ReadProposal(), reader.ReadBoolean() ? reader.ReadBallot() : null, reader.ReadBoolean()
-                    ? reader.ReadVersioned()
-                    : null),
+            Kind.Propose or Kind.PrepareAndPropose => new ProposeRequest(
+                epoch,
+                register,
+                reader.ReadProposal(),
+                reader.ReadBoolean() ? reader.ReadBallot() : null,
+                reader.ReadBoolean() ? reader.ReadVersioned() : null)
+            {
+                Prepares = kind == Kind.PrepareAndPropose,
+            },
             Kind.Commit => new CommitRequest(epoch, register, reader.ReadBallot(), reader.ReadCarstamp()),
             _ => throw new FormatException($"The request has the kind {(byte)kind}, which this version does not know."),
         });

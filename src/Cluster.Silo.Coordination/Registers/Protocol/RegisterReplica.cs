@@ -153,6 +153,10 @@ internal sealed partial class RegisterReplica
             // This instance has ended. A guarded proposal is too late, unless it was chosen and is the current value.
             return !proposal.Guarded || state.Current.Author == proposal.Result.Author ? ReplicaAnswer.Done : ReplicaAnswer.Overtaken;
         }
+        else if (request.Prepares && state.Open is { } earlier && earlier.Ballot != proposal.Ballot)
+        {
+            return ReplicaAnswer.Overtaken;
+        }
 
         if (state.Open is null || state.Open.Ballot != proposal.Ballot || state.Open.Base != proposal.Base)
             Change(new AcceptedEntry(register, proposal));

@@ -23,7 +23,14 @@ internal sealed record PrepareRequest(long Epoch, string Register, Ballot Ballot
 /// The base value, for replicas that may lack it. A replica accepts a successor only if it holds the base.
 /// </param>
 internal sealed record ProposeRequest(long Epoch, string Register, Proposal Proposal, Ballot? BaseBallot, Versioned? BaseValue)
-    : ReplicaRequest(Epoch, Register);
+    : ReplicaRequest(Epoch, Register)
+{
+    /// <summary>
+    /// Whether only the proposer's own replica has promised the ballot. The receiver then stands in for the rest of the quorum, so it
+    /// refuses if it knows more than that replica: a newer version, or an open proposal.
+    /// </summary>
+    public bool Prepares { get; init; }
+}
 
 /// <summary>Notifies a replica that the proposal accepted under this ballot was chosen. One-way.</summary>
 internal sealed record CommitRequest(long Epoch, string Register, Ballot Ballot, Carstamp Version) : ReplicaRequest(Epoch, Register);
@@ -34,7 +41,11 @@ internal sealed record ReplicaCall(string Replica, long Attempt, ReplicaRequest 
 /// <summary>A replica's answer, with its epoch and the register's state after the request.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaResponse")]
 internal sealed record ReplicaResponse(
-    [property: Id(0)] ReplicaAnswer Answer, [property: Id(1)] long Epoch, [property: Id(2)] RegisterState State);
+    [property: Id(0)] ReplicaAnswer Answer, [property: Id(1)] long Epoch, [property: Id(2)] RegisterState State)
+{
+    /// <summary>The replica's value, if it has accepted no successor. A value that a quorum reports so is the register's newest.</summary>
+    public Versioned? Settled => Answer == ReplicaAnswer.Done && State.Open is null ? State.Current : null;
+}
 
 /// <summary>The outcome of a request at a replica.</summary>
 internal enum ReplicaAnswer
@@ -44,7 +55,7 @@ internal enum ReplicaAnswer
     /// <summary>A higher ballot was promised. Final: this ballot is never accepted here any more.</summary>
     Outbid,
 
-    /// <summary>The replica has a newer version than the guarded proposal's base. Final.</summary>
+    /// <summary>The replica has a newer version than the guarded proposal's base, or may have. Final.</summary>
     Overtaken,
 
     /// <summary>The replica lacks the proposal's base. Retry with the base value.</summary>

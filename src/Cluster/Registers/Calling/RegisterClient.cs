@@ -19,6 +19,7 @@ internal sealed class RegisterClient
     private readonly Guid _id = Guid.NewGuid();
     private readonly GatewayRoute[] _routes;
     private readonly DirectRoutes<GatewayRoute>? _direct;
+    private readonly DistantReads? _distant;
     private readonly string?[] _homes = new string?[RegisterShards.Count];
     private readonly TimeProvider _time;
     private readonly UnresponsiveSilos _silent;
@@ -42,7 +43,10 @@ internal sealed class RegisterClient
 
         // A silo's own gateway is in its process, and forwarding from there costs no further hop.
         if (local is null)
+        {
             _direct = new(silo => _routes[Random.Shared.Next(RouteCount)].Toward(silo, links));
+            _distant = new(AskForVote, time);
+        }
     }
 
     /// <summary>How long an operation may take.</summary>
@@ -83,7 +87,16 @@ internal sealed class RegisterClient
         if (TryAdmit(op, isNewWork) is not { } call)
             return SendInTurnAsync(op, cancellationToken);
         RouteTo(op.Shard).Sender.Send(call);
-        return call.Reply.WaitAsync(cancellationToken);
+        return (_distant?.ReplyTo(call) ?? call.Reply).WaitAsync(cancellationToken);
+    }
+
+    private Task<RegisterReply>? AskForVote(string? silo, RegisterOp read)
+    {
+        if ((silo is null ? RouteTo(read.Shard) : FindRoute(silo)) is not { } route)
+            return null;
+        var call = new RegisterCall(read with { Id = NextId(), IsVote = true }, Now + read.Timeout);
+        route.Sender.Send(call);
+        return call.Reply;
     }
 
     /// <summary>Returns null if the operation must wait. The platform's own registers belong to work that has started.</summary>
@@ -109,19 +122,8 @@ internal sealed class RegisterClient
     /// </summary>
     private GatewayRoute RouteTo(int shard)
     {
-        if (Volatile.Read(ref _homes[shard]) is { } home)
-        {
-            var hasWay = false;
-            foreach (var route in _routes)
-            {
-                if (route.Silo == home && IsOpen(route))
-                    return route;
-                hasWay |= route.Silo == home;
-            }
-
-            if (!hasWay && _direct?.Find(home) is { } direct && IsOpen(direct))
-                return direct;
-        }
+        if (Volatile.Read(ref _homes[shard]) is { } home && FindRoute(home) is { } toHome)
+            return toHome;
 
         for (var index = 0; index < RouteCount; index++)
         {
@@ -131,6 +133,19 @@ internal sealed class RegisterClient
         }
 
         return _routes[shard % RouteCount];
+    }
+
+    private GatewayRoute? FindRoute(string silo)
+    {
+        var hasWay = false;
+        foreach (var route in _routes)
+        {
+            if (route.Silo == silo && IsOpen(route))
+                return route;
+            hasWay |= route.Silo == silo;
+        }
+
+        return !hasWay && _direct?.Find(silo) is { } direct && IsOpen(direct) ? direct : null;
     }
 
     private bool IsOpen(GatewayRoute route)

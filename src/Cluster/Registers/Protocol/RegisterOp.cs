@@ -92,6 +92,10 @@ internal sealed record RegisterOp
     [Id(19)]
     public byte[]? ExpectedValue { get; init; }
 
+    /// <summary>With <see cref="RegisterOpKind.Read"/>: asks only the receiving silo's replica. See <see cref="ReplicaVote"/>.</summary>
+    [Id(20)]
+    public bool IsVote { get; init; }
+
     /// <summary>Whether the operation runs without consensus, so that one replica may be enough.</summary>
     public bool IsWeak => Level is ConsistencyKind.Session or ConsistencyKind.Eventual or ConsistencyKind.Weak or ConsistencyKind.Replicas;
 

@@ -12,6 +12,7 @@ namespace Cluster.Registers.Protocol;
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
 /// <param name="Reason">Why the operation failed, with the remedy, where the silo knows.</param>
 /// <param name="ExpiresAt">When the value expires, in Unix milliseconds.</param>
+/// <param name="Vote">Set if only one replica was asked.</param>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]
 internal sealed record RegisterReply(
     [property: Id(0)] RegisterReplyKind Kind,
@@ -24,7 +25,8 @@ internal sealed record RegisterReply(
     [property: Id(7)] RegisterVersion? Seen = null,
     [property: Id(8)] long? VersionsBehind = null,
     [property: Id(9)] string? Reason = null,
-    [property: Id(10)] long? ExpiresAt = null)
+    [property: Id(10)] long? ExpiresAt = null,
+    [property: Id(11)] ReplicaVote? Vote = null)
 {
     public static RegisterReply Pending { get; } = new(RegisterReplyKind.Pending);
 

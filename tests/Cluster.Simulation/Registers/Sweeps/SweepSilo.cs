@@ -84,7 +84,11 @@ internal sealed class SweepSilo : ISimulatedProcess
         {
             // Each proposer has a different clock offset.
             var offset = World.Random.Next(40_000) - 20_000;
-            proposer = new RegisterProposer(call.Register, _sweeps.NextNumber(), _active) { Clock = () => _sweeps.Now + offset };
+            proposer = new RegisterProposer(call.Register, _sweeps.NextNumber(), _active)
+            {
+                Clock = () => _sweeps.Now + offset,
+                OwnReplica = current => Fault == SweepFault.None && current.Members.Contains(Member) ? _node.Name : null,
+            };
             _proposers.Add(call.Register, proposer);
         }
 

@@ -27,9 +27,10 @@ internal sealed class ProtocolHarness
 
     public RegisterReplica this[string replica] => _replicas[replica];
 
-    public RegisterProposer AddProposer(string register = "r", Func<string, int>? rank = null)
+    /// <summary>Adds a proposer. Its own replica, if it has one, answers within the round in which it is asked.</summary>
+    public RegisterProposer AddProposer(string register = "r", Func<string, int>? rank = null, string? own = null)
     {
-        var proposer = new RegisterProposer(register, _proposers.Count + 1, Configuration) { Rank = rank };
+        var proposer = new RegisterProposer(register, _proposers.Count + 1, Configuration) { Rank = rank, OwnReplica = _ => own };
         _proposers.Add(proposer);
         return proposer;
     }
@@ -54,7 +55,7 @@ internal sealed class ProtocolHarness
     /// <summary>Delivers pending requests and their responses. Returns whether any request was not a commit.</summary>
     public bool RunRound()
     {
-        var calls = _proposers.SelectMany(proposer => proposer.TakeCalls().Select(call => (proposer, call))).ToArray();
+        var calls = _proposers.SelectMany(proposer => TakeDistantCalls(proposer).Select(call => (proposer, call))).ToArray();
         var answers = calls
             .Where(sent => !Cut.Contains(sent.call.Replica))
             .Select(sent => (sent.proposer, sent.call, _replicas[sent.call.Replica].Handle(sent.call.Request).Response))
@@ -62,6 +63,14 @@ internal sealed class ProtocolHarness
         foreach (var (proposer, call, response) in answers)
             proposer.Receive(call.Replica, call.Attempt, response);
         return calls.Any(sent => sent.call.Request is not CommitRequest);
+    }
+
+    private List<ReplicaCall> TakeDistantCalls(RegisterProposer proposer)
+    {
+        var calls = proposer.TakeCalls().ToLookup(call => call.Replica == proposer.OwnReplica!(Configuration));
+        foreach (var call in calls[true])
+            proposer.Receive(call.Replica, call.Attempt, _replicas[call.Replica].Handle(call.Request).Response);
+        return calls[true].Any() ? [.. calls[false], .. TakeDistantCalls(proposer)] : [.. calls[false]];
     }
 
     /// <summary>Runs the operation to completion and returns the number of round trips.</summary>

@@ -18,6 +18,37 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
+    public void Write_BesideAReplica_TakesOneRoundTrip_OfANewRegisterAndOfAForgottenOne()
+    {
+        Assert.Equal(1, _harness.RunUntilDone(_harness.AddProposer(own: "silo-1").Write([1])));
+        _harness.RunRound();
+
+        var update = _harness.AddProposer(own: "silo-2").Update(current => new RegisterChange([.. current.Value!, 2]));
+
+        Assert.Equal(1, _harness.RunUntilDone(update));
+        Assert.Equal([1, 2], update.Result!.Value);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Update_BesideAReplicaThatMissedAWrite_BuildsOnThatWrite(bool isCommitted)
+    {
+        _harness.Cut.Add("silo-1");
+        var earlier = _harness.AddProposer();
+        _harness.RunUntilDone(earlier.Write([1]));
+        if (isCommitted)
+            _harness.RunRound();
+        earlier.TakeCalls();
+        _harness.Cut.Clear();
+
+        var update = _harness.AddProposer(own: "silo-1").Update(current => new RegisterChange([.. current.Value ?? [], 2]));
+        _harness.RunUntilDone(update);
+
+        Assert.Equal([1, 2], update.Result!.Value);
+    }
+
+    [Fact]
     public void Update_ThatChangesNothing_KeepsTheLeadThatItHasWon()
     {
         var (earlier, proposer) = (_harness.AddProposer(), _harness.AddProposer());

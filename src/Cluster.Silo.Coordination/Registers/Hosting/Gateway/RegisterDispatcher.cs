@@ -11,7 +11,7 @@ namespace Cluster.Silo.Registers.Hosting;
 internal sealed partial class RegisterDispatcher(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent,
     WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, BackgroundClock clock, IFatalErrorHandler fatal,
-    RegisterSpace space, ILogger<RegisterDispatcher> logger)
+    RegisterSpace space, ReplicaVoter voter, ILogger<RegisterDispatcher> logger)
     : SiloLoop(fatal), ILocalRegisters
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
@@ -194,6 +194,8 @@ internal sealed partial class RegisterDispatcher(
         var took = Now - began;
         for (var index = 0; index < ops.Length; index++)
         {
+            if (ops[index].IsVote)
+                continue;
             if (answers[index].Kind != RegisterReplyKind.Pending)
                 measures.Count(ops[index], answers[index], took);
             else
@@ -221,7 +223,11 @@ internal sealed partial class RegisterDispatcher(
         {
             var op = ops[index];
             var home = homes is null ? hosts.Local : op.IsWeak ? weak.SiloFor(op.Shard, homes[op.Shard]) : homes[op.Shard];
-            if (home != hosts.Local)
+            if (op.IsVote)
+            {
+                others.Add(replies[index] = voter.VoteAsync(op));
+            }
+            else if (home != hosts.Local)
             {
                 var call = new RegisterCall(op, now + op.Timeout);
                 if (!forwards.TryGetValue(home, out var calls))

@@ -16,6 +16,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     {
         Rank = owner.Ranks.Of,
         Clock = owner.Clock,
+        OwnReplica = owner.OwnReplica,
     };
 
     private readonly List<LocalOp> _ops = [];

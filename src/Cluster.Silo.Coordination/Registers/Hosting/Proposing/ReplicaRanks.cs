@@ -1,5 +1,6 @@
 using Cluster.Registers.Calling;
 using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
@@ -26,6 +27,11 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
             _order = order = new Order(map, map.DistancesFrom(hosts.Local));
         return order.Distances.GetValueOrDefault(silo, Last);
     }
+
+    /// <inheritdoc cref="RegisterProposer.OwnReplica"/>
+    public string? FindOwnIfAllRespond(ReplicaConfiguration configuration) => configuration.Members.All(member => Of(member.Name) != Last)
+        ? configuration.Members.FirstOrDefault(member => member.Name == hosts.Local)?.Name
+        : null;
 
     /// <summary>Records that the silo was too slow to answer a read.</summary>
     public void RecordTimeout(string silo) => _silent.RecordTimeout(silo);

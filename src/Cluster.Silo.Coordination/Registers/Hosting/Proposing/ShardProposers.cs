@@ -28,6 +28,9 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     /// <inheritdoc cref="RegisterProposer.Clock"/>
     public Func<long> Clock { get; } = () => Garbage.TimeOf(time.GetUtcNow());
 
+    /// <inheritdoc cref="RegisterProposer.OwnReplica"/>
+    public Func<ReplicaConfiguration, string?> OwnReplica { get; } = ranks.FindOwnIfAllRespond;
+
     /// <summary>Whether any operation or round is in progress.</summary>
     public bool IsBusy
     {

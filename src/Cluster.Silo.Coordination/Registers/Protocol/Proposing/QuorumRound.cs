@@ -47,7 +47,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         {
             case ReplicaAnswer.StaleEpoch or ReplicaAnswer.NotServing:
                 proposer.NoticeEpoch(response.Epoch);
-                Widen();
+                OnNotServing();
                 return;
             case ReplicaAnswer.BaseMissing:
                 Send(replica, WithBase((ProposeRequest)_unanswered[asked].Request));
@@ -90,7 +90,9 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     /// <param name="request">The request.</param>
     /// <param name="holds">Null to exclude no replica.</param>
     /// <param name="spares">Whether to contact only a quorum at first, if the proposer ranks the replicas.</param>
-    protected void Ask(ReplicaRequest request, Func<RegisterState, bool>? holds = null, bool spares = false)
+    /// <param name="only">Chooses the replicas by name; null for all. Only <see cref="AskToo"/> contacts the others.</param>
+    protected void Ask(
+        ReplicaRequest request, Func<RegisterState, bool>? holds = null, bool spares = false, Func<string, bool>? only = null)
     {
         var holders = holds is null
             ? null
@@ -112,7 +114,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         foreach (var ranked in order)
         {
             var name = members[(int)ranked].Name;
-            if (holders?.Contains(name) == true)
+            if (holders?.Contains(name) == true || only?.Invoke(name) == false)
                 continue;
             if (rank is null || _unanswered.Count + Holders < Quorum)
                 Send(name, request);
@@ -121,9 +123,14 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         }
     }
 
+    /// <summary>Sends the current request to one more replica.</summary>
+    protected void AskToo(string replica) => Send(replica, _request!);
+
     protected int Count(Func<RegisterState, bool> holds) => Agreed.Count(answer => holds(answer.State));
 
     protected abstract void OnAnswer();
+
+    protected virtual void OnNotServing() => Widen();
 
     protected virtual ProposeRequest WithBase(ProposeRequest request) => request;
 

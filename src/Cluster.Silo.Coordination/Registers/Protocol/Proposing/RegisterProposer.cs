@@ -46,6 +46,12 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     /// <summary>The clock for <see cref="OperationId.Number"/>. A wrong time only delays sweeps or makes outcomes unknown.</summary>
     public Func<long>? Clock { get; init; }
 
+    /// <summary>
+    /// Names the replica that is reached without a round trip, with which a change needs only one without a lead, too. Returns null if
+    /// there is none, or if a member is down: a refused change would then have to wait for that member.
+    /// </summary>
+    public Func<ReplicaConfiguration, string?>? OwnReplica { get; init; }
+
     internal RegisterLead? Lead { get; set; }
 
     /// <summary>Starts a linearizable read, or a bounded read that may miss the given number of acknowledged versions.</summary>
@@ -149,6 +155,13 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     }
 
     internal Ballot NextBallot() => new(++_round, id);
+
+    /// <summary>A ballot that is probably higher than all earlier ones, although this proposer has seen none of them.</summary>
+    internal Ballot GuessBallot()
+    {
+        _round = Math.Max(_round, (Clock?.Invoke() ?? 0) / TimeSpan.MicrosecondsPerSecond);
+        return NextBallot();
+    }
 
     internal OperationId NextOperation(OperationId after = default) =>
         new(id, _operations = Math.Max(Math.Max(_operations, after.Number) + 1, Clock?.Invoke() ?? 0));

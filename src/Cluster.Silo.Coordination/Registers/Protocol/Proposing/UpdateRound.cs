@@ -2,7 +2,7 @@ namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
 /// Applies all queued changes of a register as one batch, using CASPaxos (Rystsov, arXiv:1802.07000). It takes one round trip if the
-/// proposer is already the leader, and two if it must prepare first.
+/// proposer is already the leader or can prepare on its own replica, and two otherwise.
 /// </summary>
 internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOperation[] operations) : QuorumRound(proposer)
 {
@@ -17,6 +17,9 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     private enum Phase
     {
+        /// <summary>Waiting for the proposer's own replica to promise the ballot.</summary>
+        PreparingHere,
+
         /// <summary>Waiting for a quorum to promise the ballot.</summary>
         Preparing,
 
@@ -42,10 +45,15 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     public override void Start()
     {
+        _heldBack = null;
         if (Proposer.Lead is { } lead && _ownProposal is null)
         {
             (_ballot, _known) = (lead.Ballot, lead.Known);
             ProposeOwn(isGuarded: true);
+        }
+        else if (_ownProposal is null && FindOwnReplica() is { } own)
+        {
+            PrepareHere(own);
         }
         else
         {
@@ -55,7 +63,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     public override void Resend()
     {
-        if (_phase == Phase.Yielding)
+        if (_phase is Phase.Yielding or Phase.PreparingHere)
             Prepare();
         else if (_phase != Phase.Confirming && IsRefusedBySome)
             Yield();
@@ -65,6 +73,13 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     protected override void OnAnswer()
     {
+        if (_phase == Phase.PreparingHere)
+        {
+            OnPreparedHere();
+            return;
+        }
+
+        AskOwnReplicaIfSafe();
         if (_isProposing && IsRefusedByAll && Refusals.All(refusal => _tried.TrueForAll(refusal.State.Recent.Exclude)))
         {
             // No replica has accepted our proposal and none will, so it can never be chosen.
@@ -115,7 +130,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         Proposer.Lead = null;
         _ballot = Proposer.NextBallot();
         _phase = Phase.Preparing;
-        _isProposing = false;
+        (_isProposing, _heldBack) = (false, null);
         Ask(new PrepareRequest(Epoch, Proposer.Register, _ballot));
     }
 
@@ -177,7 +192,8 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         }
     }
 
-    private void ProposeOwn(bool isGuarded)
+    /// <summary>Applies the batch to the known value. Returns false if that changes nothing.</summary>
+    private bool TryMakeProposal(bool isGuarded)
     {
         var (value, steps, first) = (_known, 0, Proposer.Successor(_known.Version));
         var author = Proposer.NextOperation(after: _known.Author);
@@ -193,11 +209,18 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
             operation.Tentative = (value, change is not null);
         }
 
-        if (steps > 0)
+        if (steps == 0)
+            return false;
+
+        (_ownProposal, _ownBase) = (new Proposal(_ballot, _known.Version, value, isGuarded), _known);
+        _tried.Clear();
+        return true;
+    }
+
+    private void ProposeOwn(bool isGuarded)
+    {
+        if (TryMakeProposal(isGuarded))
         {
-            _ownProposal = new Proposal(_ballot, _known.Version, value, isGuarded);
-            _ownBase = _known;
-            _tried.Clear();
             AskToAccept(_ballot, isGuarded ? null : _known);
         }
         else if (isGuarded)
@@ -221,7 +244,11 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         _tried.Add(_ownProposal!.Mark);
         _phase = Phase.Proposing;
         _isProposing = true;
-        Ask(new ProposeRequest(Epoch, Proposer.Register, _ownProposal, baseBallot, baseValue));
+        var request = new ProposeRequest(Epoch, Proposer.Register, _ownProposal, baseBallot, baseValue);
+        if (_heldBack is null)
+            Ask(request);
+        else
+            Ask(request with { Prepares = true }, only: IsNotHeldBack);
     }
 
     private void OnOwnChosen()
