@@ -32,7 +32,8 @@ internal sealed class DistantReads(Func<string?, RegisterOp, Task<RegisterReply>
         var asksReplicas = Interlocked.Increment(ref _running) <= MaxRunning && Volatile.Read(ref _slowReads) >= Samples;
         var fromHome = MeasureAsync(call.Reply);
         var voting = asksReplicas ? VoteAsync(call.Op) : Task.FromResult<RegisterReply?>(null);
-        var agreed = await Task.WhenAny(voting, fromHome).ConfigureAwait(false) == voting ? await voting.ConfigureAwait(false) : null;
+        await Task.WhenAny(voting, (Task)fromHome).ConfigureAwait(false);
+        var agreed = voting.IsCompleted ? await voting.ConfigureAwait(false) : null;
         return agreed ?? await fromHome.ConfigureAwait(false);
     }
 

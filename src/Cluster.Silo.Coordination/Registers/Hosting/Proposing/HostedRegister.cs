@@ -23,6 +23,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     private TimeSpan _resendAt;
     private TimeSpan _widenAt;
     private (RegisterReply Reply, TimeSpan AsOf)? _lastRead;
+    private RegisterPromise? _lastSettled;
 
     public string Name => name;
 
@@ -49,8 +50,19 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
 
         if (!IsBusy)
             (_resendAt, _widenAt) = (now + ResendAfter, now + WidenAfter);
+        if (op.Op.Kind == RegisterOpKind.Settle)
+            _lastSettled = op.Op.Promise;
         _ops.Add(op);
-        op.Begin(_proposer, ended => End(ended, now, blocking));
+        op.Begin(_proposer, RepeatOrEnd);
+
+        // A client's next operation often overtakes the end of its transaction. Looking up the decision would take three round trips.
+        void RepeatOrEnd(LocalOp ended)
+        {
+            if (ended is { Ended: null, BlockingContent.Pending: { } pending } && pending.Promise == _lastSettled)
+                ended.Begin(_proposer, again => End(again, now, blocking));
+            else
+                End(ended, now, blocking);
+        }
     }
 
     /// <summary>Takes the outgoing requests. Call without holding the shard's lock.</summary>
