@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Benchmarks.Breadth;
 using Cluster.Benchmarks.Distance;
 using Cluster.Benchmarks.Graphs;
 using Cluster.Benchmarks.Lake;
@@ -48,6 +49,7 @@ var arguments = new RootCommand("Measures Cluster beside its peers, in the same 
     GraphsCommand.Create(),
     ScaleCommand.Create(),
     DistanceCommand.Create(),
+    BreadthCommand.Create(),
     FailoverCommand.Create(),
     OverloadCommand.Create(),
     SoakCommand.Create(),

@@ -26,30 +26,21 @@ internal static class StatementsCommand
 
     private static async Task RunAsync(string tool, int runs, string only, CancellationToken cancellationToken)
     {
-        using var folder = new TemporaryFolder();
         await using var postgres = await PostgresServer.TryStartAsync("fsync=on")
             ?? throw new InvalidOperationException(PostgresServer.WhyNot);
-        var (port, peerPort) = (FreePorts.Take(1)[0], new NpgsqlConnectionStringBuilder(postgres.ConnectionString).Port);
-        await ToolRun.OutputAsync(folder.Path, tool, ["up", "--detach", "--no-tour", "--sql-port", $"{port}"], cancellationToken);
-        try
+        var peerPort = new NpgsqlConnectionStringBuilder(postgres.ConnectionString).Port;
+        await using var cluster = new ToolCluster(tool);
+        await cluster.StartAsync([], cancellationToken);
+        await using var client = new PeerProcess(cluster.Folder, "Sql/statements.py");
+        (string, string)[] servers =
+        [
+            ("Cluster", $"host=127.0.0.1 port={cluster.SqlPort} user=any dbname=postgresql password={cluster.Token}"),
+            ("PostgreSQL", $"host=127.0.0.1 port={peerPort} user=postgres dbname=postgres"),
+        ];
+        foreach (var work in (await client.QueryAsync("", cancellationToken)).Select(row => $"{row[0]}"))
         {
-            var variables = await ToolRun.OutputAsync(folder.Path, tool, ["env", "--json"], cancellationToken);
-            var token = JsonSerializer.Deserialize<Dictionary<string, string>>(variables)!["CLUSTER_TOKEN"];
-            await using var client = new PeerProcess(folder.Path, "Sql/statements.py");
-            (string, string)[] servers =
-            [
-                ("Cluster", $"host=127.0.0.1 port={port} user=any dbname=postgresql password={token}"),
-                ("PostgreSQL", $"host=127.0.0.1 port={peerPort} user=postgres dbname=postgres"),
-            ];
-            foreach (var work in (await client.QueryAsync("", cancellationToken)).Select(row => $"{row[0]}"))
-            {
-                if (work.Contains(only, StringComparison.Ordinal))
-                    await CompareAsync(client, work, servers, runs, cancellationToken);
-            }
-        }
-        finally
-        {
-            await ToolRun.OutputAsync(folder.Path, tool, ["down"], CancellationToken.None);
+            if (work.Contains(only, StringComparison.Ordinal))
+                await CompareAsync(client, work, servers, runs, cancellationToken);
         }
     }
 
