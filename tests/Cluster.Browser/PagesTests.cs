@@ -82,6 +82,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         {
             await tab.NavigateAsync(path, title);
             await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);
+            await Expect(tab.Page.Locator(".sql-editor:not(:has(.cm-editor))")).ToHaveCountAsync(0);
             findings.AddRange((await Polling.UntilAsync(CheckAsync, found => found is not null, $"{path} to have current figures"))!);
         }
 
