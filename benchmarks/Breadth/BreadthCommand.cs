@@ -9,7 +9,7 @@ namespace Cluster.Benchmarks.Breadth;
 /// <summary>Times each feature through each interface that offers it, and lists the worst gaps.</summary>
 internal static class BreadthCommand
 {
-    private const int GapsShown = 8;
+    private const int GapsShown = 8, NotableMilliseconds = 50;
 
     public static Command Create()
     {
@@ -60,25 +60,28 @@ internal static class BreadthCommand
 
         var ways = all.GroupBy(run => run.Way, run => run.Milliseconds).ToList();
         ways.ForEach(times => Figures.Add(name, times.Key, ("time", "ms", times.Skip(1))));
-        return ways.ConvertAll(times => new Timing(work, size, times.Key, Statistics.Median(times.Skip(1))));
+        return ways.ConvertAll(times => new Timing(work, times.Key, Statistics.Median(times.Skip(1))));
     }
 
-    /// <summary>Compares the largest inputs, where the start of a process matters least.</summary>
+    /// <summary>Compares what the largest input adds to the smallest, so that the start of a process does not count.</summary>
     private static void PrintGaps(List<Timing> timings)
     {
-        var largest = timings.FindAll(timing => timing.Work.Sizes.Length > 1 && timing.Size == timing.Work.Sizes[^1]);
-        Print("times the cheapest interface", timing => largest.Where(other => other.Work == timing.Work).Min(other => other.Milliseconds));
-        Print("times a tenth of the input", timing => timings
-            .Single(other => (other.Work, other.Way, other.Size * 10) == (timing.Work, timing.Way, timing.Size)).Milliseconds);
+        var ways = timings.Where(timing => timing.Work.Sizes.Length > 1)
+            .GroupBy(timing => (timing.Work, timing.Way), timing => timing.Milliseconds)
+            .Select(way => (way.Key.Work, way.Key.Way, Added: way.Last() - way.First(), Growth: way.Last() / way.ElementAt(1))).ToList();
+        var notable = ways.Where(way => way.Added > NotableMilliseconds).ToLookup(way => way.Work);
+        Print(
+            "times the cheapest interface",
+            notable.SelectMany(work => work.Select(way => ($"{way.Work.Name}, {way.Way}", way.Added / work.Min(other => other.Added)))));
+        Print("times a tenth of the input", ways.Select(way => ($"{way.Work.Name}, {way.Way}", way.Growth)));
 
-        void Print(string what, Func<Timing, double> basis)
+        static void Print(string what, IEnumerable<(string Name, double Factor)> gaps)
         {
             Console.WriteLine($"The worst, {what}:");
-            var gaps = largest.Select(timing => (Timing: timing, Factor: timing.Milliseconds / basis(timing)));
-            foreach (var (timing, factor) in gaps.OrderByDescending(gap => gap.Factor).Take(GapsShown))
-                Console.WriteLine($"  {factor,6:0.0}  {timing.Work.Name}, {timing.Size:N0}, {timing.Way}");
+            foreach (var (name, factor) in gaps.OrderByDescending(gap => gap.Factor).Take(GapsShown))
+                Console.WriteLine($"  {factor,6:0.0}  {name}");
         }
     }
 
-    private sealed record Timing(BreadthWork Work, int Size, string Way, double Milliseconds);
+    private sealed record Timing(BreadthWork Work, string Way, double Milliseconds);
 }

@@ -98,7 +98,7 @@ internal sealed class DataFeatures(Interfaces via)
         return new(name, Rows)
         {
             Prepare = WriteInputAsync,
-            CSharp = async size => (await via.Client.Sql.QueryAsync(SqlQuery.FromText(Text(size)))).Rows.Count,
+            CSharp = async size => (await via.Client.Sql.QueryAsync(SqlQuery.FromText(Text(size)))).Rows.Count(row => row.Count > 0),
             Cli = async size => LinesOf(await via.Cli.RunAsync("sql", Text(size), "--csv")) - 1,
             Http = async size => LinesOf(await via.SendAsync(HttpMethod.Post, "sql", new { query = Text(size) })),
             Postgres = async size =>

@@ -55,6 +55,7 @@ internal static class PageTables
         new("failover", "seconds", ["time"], "failover") { Layout = PageLayout.Variants },
         new("overload", "a second", ["1×", "10×", "100×", "share of best", "refused", "unknown"], "overload --seconds 4")
         { Layout = PageLayout.Measures },
+        new("breadth", "milliseconds", ["time"], "breadth --tool artifacts/tool/cluster") { Layout = PageLayout.Variants },
         new("idle", "percent of a processor", ["processor"], "idle") { Layout = PageLayout.Variants },
         new("soak", "", ["memory", "logs", "database", "store", "failures"], "soak --minutes 30")
         { Layout = PageLayout.Measures, Workloads = " (1|10|20|30)$" },

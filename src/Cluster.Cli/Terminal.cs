@@ -64,7 +64,7 @@ internal sealed class Terminal
             Output = pipe is null
                 ? Console.Out
                 : TextWriter.Synchronized(
-                    new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true }),
+                    new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), 64 << 10) { AutoFlush = true }),
             Error = Console.Error,
             Input = Console.In,
             IsInputInteractive = !Console.IsInputRedirected,

@@ -173,8 +173,10 @@ internal sealed class SqlCommand : CliCommand
     private void WriteCsv(CommandContext context, SqlTable table)
     {
         var csv = new SqlCsv(context.Arguments.GetValue(_spreadsheet));
-        foreach (var line in csv.Lines(table))
-            context.Terminal.Output.Write(line + "\n");
+
+        // The console passes each write to the operating system.
+        foreach (var lines in csv.Lines(table).Chunk(1024))
+            context.Terminal.Output.Write($"{string.Join('\n', lines)}\n");
 
         if (csv.Formulas > 0)
         {

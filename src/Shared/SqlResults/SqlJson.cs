@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections;
 using System.Globalization;
 using System.Numerics;
@@ -18,8 +19,7 @@ internal static class SqlJson
     public static IEnumerable<string> Lines(SqlTable table) =>
         table.Columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice
             ? throw new SqlFailedException($"Several columns are named {twice.Key}, but JSON needs unique names. Rename them with AS.")
-            : table.Rows.Select(row =>
-                Of(table.Columns.Select((column, i) => (column.Name, Value: row[i])).ToDictionary(cell => cell.Name, cell => cell.Value)));
+            : ObjectsOf(table);
 
     /// <summary>A single value, list or map.</summary>
     public static string Of(object? value)
@@ -31,12 +31,40 @@ internal static class SqlJson
         return Encoding.UTF8.GetString(stream.GetBuffer(), 0, (int)stream.Length);
     }
 
+    private static IEnumerable<string> ObjectsOf(SqlTable table)
+    {
+        var names = table.Columns.Select(column => JsonEncodedText.Encode(column.Name, Options.Encoder)).ToArray();
+        var line = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(line, Options);
+        foreach (var row in table.Rows)
+        {
+            writer.WriteStartObject();
+            for (var i = 0; i < names.Length; i++)
+            {
+                writer.WritePropertyName(names[i]);
+                Write(writer, row[i]);
+            }
+
+            writer.WriteEndObject();
+            writer.Flush();
+            yield return Encoding.UTF8.GetString(line.WrittenSpan);
+            writer.Reset();
+            line.ResetWrittenCount();
+        }
+    }
+
     private static void Write(Utf8JsonWriter writer, object? value)
     {
         switch (value)
         {
             case null:
                 writer.WriteNullValue();
+                break;
+            case string text:
+                writer.WriteStringValue(text);
+                break;
+            case long number:
+                writer.WriteNumberValue(number);
                 break;
             case bool flag:
                 writer.WriteBooleanValue(flag);
@@ -60,7 +88,7 @@ internal static class SqlJson
 
                 writer.WriteEndObject();
                 break;
-            case IEnumerable list and not string and not byte[]:
+            case IEnumerable list and not byte[]:
                 writer.WriteStartArray();
                 foreach (var item in list)
                     Write(writer, item);
@@ -68,7 +96,7 @@ internal static class SqlJson
                 writer.WriteEndArray();
                 break;
             case var number when CellText.IsNumber(number):
-                writer.WriteRawValue(Convert.ToString(number, CultureInfo.InvariantCulture)!);
+                writer.WriteRawValue(Convert.ToString(number, CultureInfo.InvariantCulture)!, skipInputValidation: true);
                 break;
             default:
                 writer.WriteStringValue(CellText.Of(value));
