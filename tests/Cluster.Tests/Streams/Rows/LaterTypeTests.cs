@@ -60,7 +60,7 @@ public sealed class LaterTypeTests(StreamSilos silos, PostgresForStreams server)
         await Sql.RunAsync($"INSERT INTO {Table} VALUES (3, '$10.00')");
         await File.AppendAllTextAsync(log, "3\n", Token);
         await Sql.BecomesAsync($"FROM {Name}", "$10.00,2; $9.00,1");
-        await Sql.RefusesAsync($"SELECT max(price) FROM {Name}", "The column price has the type money");
+        await Sql.FailsSoonAsync($"SELECT max(price) FROM {Name}", "The column price has the type money");
 
         static Task AddTypesAsync(Silo.Sql.Statements.ChangeRun run)
         {
