@@ -8,16 +8,18 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Answers a client that asks only this silo's replica. See <see cref="ReplicaVote"/>.</summary>
 internal sealed class ReplicaVoter(
-    ReplicaHosts hosts, ReplicaStorage storage, RegisterConfigurations configurations, ReplicaRanks ranks, TimeProvider time,
-    ILogger<ReplicaVoter> logger)
+    ReplicaHosts hosts, ReplicaStorage storage, RegisterConfigurations configurations, ReplicaRanks ranks, RegisterHomes homes,
+    TimeProvider time, ILogger<ReplicaVoter> logger)
 {
     public async Task<RegisterReply> VoteAsync(RegisterOp op)
     {
         if (!configurations.Serving.IsCompleted || configurations.Latest?.Shards[op.Shard] is not { IsActive: true } configuration)
             return RegisterReply.NoQuorum;
 
-        var members = configuration.Members.Select(member => member.Name);
-        var vote = new ReplicaVote(configuration.Epoch, [.. members.OrderBy(ranks.Of).Take(configuration.Quorum)]);
+        // A vote of the home would share a message with the read itself, and wait for it.
+        var home = homes.All()[op.Shard];
+        var members = configuration.Members.Select(member => member.Name).OrderBy(ranks.IsSilent).ThenBy(name => name == home).ToList();
+        var vote = new ReplicaVote(configuration.Epoch, [.. members.Take(configuration.Quorum)]);
         var value = members.Contains(hosts.Local) && !hosts.IsCutOff ? await ReadAsync(op, configuration.Epoch) : null;
 
         // Only the home can settle a promise, or turn an expiry into a deletion.

@@ -28,10 +28,13 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
         return order.Distances.GetValueOrDefault(silo, Last);
     }
 
+    /// <summary>Whether a silo is absent or unreachable, or has recently been slow.</summary>
+    public bool IsSilent(string silo) => Of(silo) == Last;
+
     /// <inheritdoc cref="RegisterProposer.OwnReplica"/>
-    public string? FindOwnIfAllRespond(ReplicaConfiguration configuration) => configuration.Members.All(member => Of(member.Name) != Last)
-        ? configuration.Members.FirstOrDefault(member => member.Name == hosts.Local)?.Name
-        : null;
+    public string? FindOwnIfAllRespond(ReplicaConfiguration configuration) => configuration.Members.Any(member => IsSilent(member.Name))
+        ? null
+        : configuration.Members.FirstOrDefault(member => member.Name == hosts.Local)?.Name;
 
     /// <summary>Records that the silo was too slow to answer a read.</summary>
     public void RecordTimeout(string silo) => _silent.RecordTimeout(silo);
