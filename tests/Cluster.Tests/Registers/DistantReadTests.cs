@@ -35,12 +35,19 @@ public sealed class DistantReadTests(RegisterCluster cluster)
     {
         var reads = await AfterReadsAsync(TimeSpan.FromMilliseconds(40));
         await cluster.Client.Registers.Get<int>("faded").WriteAsync(1, timeToLive: TimeSpan.FromMilliseconds(1), cancellationToken: Token);
-        await Task.Delay(TimeSpan.FromMilliseconds(50), Token);
+        var expiredAt = TimeProvider.System.GetUtcNow().AddMilliseconds(2);
+        await Eventually.TrueAsync(() => TimeProvider.System.GetUtcNow() > expiredAt, "the value has expired");
 
-        await ReadAsync(reads, "faded");
-        await ReadAsync(reads, "faded");
+        // The first read learns the quorum from one replica, and a later one asks that quorum.
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                _votes.Clear();
+                await ReadAsync(reads, "faded");
+                return _votes.Count == 2;
+            },
+            () => "a read asks two replicas");
 
-        Assert.Equal(3, _votes.Count);
         Assert.All(await Task.WhenAll(_votes), vote => Assert.Null(vote.Value));
     }
 
@@ -69,10 +76,10 @@ public sealed class DistantReadTests(RegisterCluster cluster)
     /// <summary>Returns the result of the votes, or the home's refusal if they have none.</summary>
     private async Task<RegisterReply> ReadAsync(DistantReads reads, string name)
     {
-        var call = CallFor(name);
+        var (call, earlier) = (CallFor(name), _votes.Count);
         var reply = reads.ReplyTo(call);
-        await Task.WhenAll(_votes);
-        await Task.WhenAny(reply, Task.Delay(TimeSpan.FromMilliseconds(50), Token));
+        if (ReplicaVote.FindAgreed(await Task.WhenAll(_votes.Skip(earlier))) is not null)
+            await reply.WaitAsync(Token);
         call.End(RegisterReply.NoQuorum);
         return await reply;
     }

@@ -26,7 +26,7 @@ internal sealed record ProposeRequest(long Epoch, string Register, Proposal Prop
     : ReplicaRequest(Epoch, Register)
 {
     /// <summary>
-    /// Whether only the proposer's own replica has promised the ballot. The receiver then stands in for the rest of the quorum, so it
+    /// Whether only the proposer's own replica has promised the ballot. The receiver's promise completes the quorum, so it
     /// refuses if it knows more than that replica: a newer version, or an open proposal.
     /// </summary>
     public bool Prepares { get; init; }

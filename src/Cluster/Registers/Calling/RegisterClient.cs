@@ -145,7 +145,9 @@ internal sealed class RegisterClient
             hasWay |= route.Silo == silo;
         }
 
-        return !hasWay && _direct?.Find(silo) is { } direct && IsOpen(direct) ? direct : null;
+        if (hasWay)
+            return null;
+        return _direct?.Find(silo) is { } direct && IsOpen(direct) ? direct : null;
     }
 
     private bool IsOpen(GatewayRoute route)
