@@ -97,4 +97,7 @@ internal sealed record JoinedTable(string Name, byte[] Rows)
 
     /// <summary>The tables and files that the query reads, as the user named them.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
+
+    /// <summary>Whether a step's text names this copy. The quotes tell table 1 from table 10.</summary>
+    public bool IsReadBy(string? step) => step?.Contains(SqlText.Identifier(Name), StringComparison.Ordinal) == true;
 }

@@ -26,7 +26,7 @@ internal sealed class CurrentTables(
     IReadOnlyList<JoinedTable> stored, string folder, TypeWatch types, QueryWorkers workers, Func<QueryBinder> newBinder)
 {
     /// <summary>How often a stream without events looks at its tables.</summary>
-    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, WorkerFrame> _names = [];
     private readonly Lock _lock = new();

@@ -43,29 +43,33 @@ internal static class UnmatchedEvents
 
     /// <summary>
     /// Whether whole events can wait: either all rows of an event find a match or none does, and nothing else in FROM drops them.
-    /// After <c>unnest</c>, or when one table leads to the next, single rows must wait instead. If events without a match are expected,
-    /// a result that can change follows the table.
+    /// After <c>unnest</c>, or when one table leads to the next, single rows must wait instead. A result that can change does not wait,
+    /// but follows its tables.
     /// </summary>
     public static async Task<bool> SufficeAsync(ContinuousPlan plan, IReadOnlyList<ResultColumn> source, PlanningSession session)
     {
         if (await ParseAsync(plan, source, session).ConfigureAwait(false) is not { } root)
             return true;
 
-        var (hasOtherRows, hasHop) = (HasPositions(root), false);
+        if (!plan.IsAppendOnly)
+            return false;
+
+        var (hasOtherRows, hasHop, hadOptionalValues) = (HasPositions(root), false, false);
         foreach (var (select, table) in new SourceRoute(root, SourceIn(root)).Stops)
         {
             var (joins, conditions) = (JoinsOf(table), ConditionsOf(select));
-            var optional = joins.FindAll(join => IsOptional(join, table));
-            var tests = conditions.Select(one => one.Type() == "OPERATOR_NOT" && one["children"]![0]!.Text("subquery_type") == "EXISTS"
-                ? one["children"]![0]!.AsObject()
-                : one);
-            if (!plan.IsAppendOnly && (optional.Count > 0 || tests.Any(LooksUp)))
+            var filters = conditions.FindAll(one => !LooksUp(one) && !WantsNoMatch(one));
+            var dropsByOptionalValue = hadOptionalValues && conditions.Count + joins.Count > 0;
+            if (dropsByOptionalValue || filters.Concat(joins.Select(join => join["condition"])).Any(ReadsTable))
                 return false;
+
+            var hasOptionalValues = ReadsTable(select["select_list"]) || joins.Exists(join => KeepsRows(join) && HasTable(join, table));
+            hadOptionalValues |= hasOptionalValues;
 
             // The windows of a hop share their match, unless a condition tells them apart.
             var parts = joins.SelectMany(join => new[] { join["condition"], join["using_columns"], join["ref_type"] }).Concat(conditions);
             hasOtherRows |= hasHop && parts.Any(MayNameWindow);
-            foreach (var condition in conditions.Where(one => LooksUp(one) || (optional.Count > 0 && RequiredBy(one).Any())))
+            foreach (var condition in conditions.Where(LooksUp).Concat(hasOptionalValues ? filters : []))
             {
                 var isForRows = hasOtherRows && LooksUp(condition);
                 if (isForRows || !await BindsAsync(select, table, condition, session).ConfigureAwait(false))
@@ -114,7 +118,7 @@ internal static class UnmatchedEvents
     /// <summary>Returns the partial step, or null if it reads no table that can change.</summary>
     private static async Task<JsonObject?> ParseAsync(ContinuousPlan plan, IReadOnlyList<ResultColumn> source, PlanningSession session)
     {
-        if (!plan.Tables.Any(table => table.Query.Length > 0 && plan.Partial.Contains(table.Name, StringComparison.Ordinal)))
+        if (!plan.Tables.Any(table => table.Query.Length > 0 && table.IsReadBy(plan.Partial)))
             return null;
 
         session.Declare(ContinuousPlan.SourceTable, source);
@@ -139,15 +143,23 @@ internal static class UnmatchedEvents
 
     /// <summary>Whether a join drops the events that have no match in a table.</summary>
     private static bool NeedsMatch(JsonObject join, JsonObject events) =>
-        join.Text("join_type") is "INNER" or "SEMI" && OtherSide(join, events).Any(node => node.Type() == "BASE_TABLE");
+        join.Text("join_type") is "INNER" or "SEMI" && HasTable(join, events);
 
-    /// <summary>Whether a join gives rows for the events that have no match in a table.</summary>
-    private static bool IsOptional(JsonObject join, JsonObject events) => join.Text("join_type") is "LEFT" or "RIGHT" or "ANTI"
-        && join.Text("ref_type") != "ASOF" && OtherSide(join, events).Any(node => node.Type() == "BASE_TABLE");
+    private static bool HasTable(JsonObject join, JsonObject events) => OtherSide(join, events).Any(node => node.Type() == "BASE_TABLE");
+
+    private static bool ReadsTable(JsonNode? part) => part.Nodes().Any(node => node.Type() == "BASE_TABLE");
+
+    /// <summary>Whether a condition is NOT EXISTS, or tests a column for NULL. A row that a table gains later admits no event.</summary>
+    private static bool WantsNoMatch(JsonObject condition) => condition.Type() switch
+    {
+        "OPERATOR_NOT" => condition["children"]![0]!.Text("subquery_type") == "EXISTS",
+        "OPERATOR_IS_NULL" => condition["children"]![0]!.Class() == "COLUMN_REF",
+        _ => false,
+    };
 
     /// <summary>Whether a condition is an IN or EXISTS over a table.</summary>
     private static bool LooksUp(JsonObject condition) =>
-        condition.Text("subquery_type") is "ANY" or "EXISTS" && condition["subquery"].Nodes().Any(node => node.Type() == "BASE_TABLE");
+        condition.Text("subquery_type") is "ANY" or "EXISTS" && ReadsTable(condition["subquery"]);
 
     private static List<JsonObject> ConditionsOf(JsonObject select) => [.. Tree.Split(select["where_clause"])];
 

@@ -31,8 +31,10 @@ internal sealed class KeyedTables(
         new($"The table {name} is gone, and a new one would lack the earlier rows. Create the stream again.");
 
     /// <summary>The condition that the row <c>t</c> has the key that the row <c>s</c> has as text, from some column on.</summary>
-    public static string Match(IEnumerable<TableColumn> keys, int first = 0) => string.Join(" AND ", keys.Select(
-        (key, i) => $"t.{SqlText.Identifier(key.Name)} IS NOT DISTINCT FROM s.c{first + i}::{key.SqlType}"));
+    /// <remarks>Without the cast, a key that has a type of PostgreSQL would refuse to be compared with a text.</remarks>
+    public static string Match(IEnumerable<TableColumn> keys, int first = 0) => string.Join(" AND ", keys.Select((key, i) =>
+        $"t.{SqlText.Identifier(key.Name)}{(key.QueryType == "VARCHAR" ? "::VARCHAR" : "")} "
+            + $"IS NOT DISTINCT FROM s.c{first + i}::{key.SqlType}"));
 
     public TableUpkeep NewUpkeep() => new(maintenance, time, logger, statements.MergerFor(StatementAttempt.OfSilo()), TurnOf);
 

@@ -58,7 +58,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     /// <summary>The joined tables, if the final step reads any.</summary>
     private CurrentTables? JoinedAtEnd =>
-        plan.Tables.Any(table => plan.Final?.Contains(table.Name, StringComparison.Ordinal) == true) ? Joined : null;
+        plan.Tables.Any(table => table.IsReadBy(plan.Final)) ? Joined : null;
 
     /// <summary>Changes with the tables that the final step reads.</summary>
     private long TablesStamp => JoinedAtEnd?.Last.Stamp ?? plan.Refreshes;
@@ -72,11 +72,15 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         // The events have been read, so a row that was committed before one of them was written is in the copies.
         await UpdateAsync(Joined, cancellationToken);
-        var used = Fixed?.Stored.Where(copy => plan.Partial.Contains(copy.Name, StringComparison.Ordinal));
-        if (used is not null && await Fixed!.CheckAsync([.. used], mayChange: false, cancellationToken) is { } problem)
-            throw new ClusterException(problem);
-
+        await ThrowIfOutdatedAsync(cancellationToken);
         return await StepAsync(lines, count, now, MaxBlockBytes, cancellationToken);
+    }
+
+    /// <summary>Notices, while no event arrives, that a joined table is gone, has other types, or has changed though it must not.</summary>
+    public async Task WatchTablesAsync(CancellationToken cancellationToken)
+    {
+        await (Joined?.UpdateIfDueAsync(cancellationToken) ?? Task.CompletedTask);
+        await ThrowIfOutdatedAsync(cancellationToken);
     }
 
     /// <inheritdoc cref="ISqlMerger.HasNewTables"/>
@@ -190,6 +194,12 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             added += state[--count].Bytes.Length;
 
         return count;
+    }
+
+    private async Task ThrowIfOutdatedAsync(CancellationToken stop)
+    {
+        if (Fixed is not null && await Fixed.FindChangeAsync([], stop) is { } problem)
+            throw new OutdatedPlanException(problem);
     }
 
     private async Task<PartialBlock> StepAsync(

@@ -123,9 +123,8 @@ internal sealed partial class SqlPartInput(
         bool HasMoreEvents() => hasMore && batch.Count > 0;
         bool TryContinue() => reader.Bad is { } bad ? MayPass(reader, bad, policy) && PassBad() > 0 : HasMoreEvents();
 
-        // Without an event, nothing else would notice that a joined table is gone or has other types.
-        if (batch.Total == 0 && query.Joined is { } tables)
-            await tables.UpdateIfDueAsync(cancellationToken);
+        if (batch.Total == 0)
+            await query.WatchTablesAsync(cancellationToken);
 
         var unreadable = _letters.Count;
         try

@@ -103,7 +103,9 @@ internal sealed class SqlPipelines(
         {
             Unmatched = code.IgnoresLaterRows ? null : await UnmatchedEvents.PlanAsync(plan, columns, session),
             Joined = joined,
-            Fixed = mayChange ? null : new(tables, joined, workers) { FixedIn = settings.Stream },
+            Fixed = mayChange ? null : new(settings.Stream, tables, joined, workers) { Fixed = [.. tables.Where(IsReadEarly)] },
         });
+
+        bool IsReadEarly(JoinedTable table) => table.IsReadBy(plan.Partial);
     }
 }

@@ -436,6 +436,7 @@ internal sealed class StreamMember(
             IsWhole = ended.IsWhole,
             Results = results,
             SourceEvents = ended.SourceEvents,
+            JoinedRows = ended.SourceEvents.Sum() - ended.Events,
             Counts = ended.Counts with
             {
                 LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null,

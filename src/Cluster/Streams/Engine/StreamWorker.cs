@@ -163,7 +163,8 @@ internal sealed class StreamWorker
     {
         _flows[0].Stamper?.BeginRead(_events);
         var taken = part.Take(_flows[0], now);
-        _events += taken;
+        var isJoinedTable = _code.Sources[part.Source].Source is ViewChanges<SqlEvent> { Query: not null };
+        _events += isJoinedTable ? 0 : taken;
         _sourceEvents[part.Source] += taken;
         SendPairs(0, FoldedBytes);
         Work();

@@ -3,6 +3,9 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
+/// <summary>A source has changed so that the stream's result no longer equals its query. Another attempt does not help.</summary>
+internal sealed class OutdatedPlanException(string message) : ClusterException(message);
+
 /// <summary>A source part that a silo reads, with its position and its event-time clocks.</summary>
 internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsyncDisposable
 {
@@ -55,7 +58,12 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>The reason why the part cannot be read, or null.</summary>
     public string? ProblemAt(long now) => _failure?.Message ?? (now - _waiting?.Since > NotableWait ? _waiting?.Reason : null);
 
-    public bool HasFaultAt(long now) => _failure is null ? now - _blockedSince > NotableWait : now - BehindSince > FaultAfter;
+    public bool HasFaultAt(long now) => _failure switch
+    {
+        null => now - _blockedSince > NotableWait,
+        OutdatedPlanException => true,
+        _ => now - BehindSince > FaultAfter,
+    };
 
     /// <summary>Records a failed read. The status shows it until the part makes progress again.</summary>
     public void Fail(Exception failure, long now)

@@ -215,7 +215,11 @@ internal sealed record EpochReport
     [Id(41)]
     public bool HasFault { get; init; }
 
-    public long Events => SourceEvents.Sum();
+    /// <summary>How many of <see cref="SourceEvents"/> are rows of tables that a SQL stream joins.</summary>
+    [Id(42)]
+    public long JoinedRows { get; init; }
+
+    public long Events => SourceEvents.Sum() - JoinedRows;
 
     /// <summary>Whether the epoch has nothing to store.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;

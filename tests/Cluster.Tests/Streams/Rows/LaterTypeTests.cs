@@ -33,17 +33,32 @@ public sealed class LaterTypeTests(StreamSilos silos, PostgresForStreams server)
         await Sql.BecomesAsync($"FROM stale.{Name}", "high,2; low,1");
     }
 
+    [LongFact]
+    public async Task Key_OfATypeOfPostgres_IsReplaced_InACopyAndInASink()
+    {
+        await ExecuteAsync($"CREATE TABLE {Table} (price money PRIMARY KEY, n int); INSERT INTO {Table} VALUES (9, 1), (10, 1)");
+        var from = $"FROM follow_postgres('shop', '{Table}')";
+        await Sql.RunAsync($"CREATE STREAM {Name} INTO TABLE {Table}_out KEY (price) AS SELECT price, sum(n) AS n {from} GROUP BY price");
+        await Sql.RunAsync($"CREATE STREAM {Table}_all INTO TABLE {Table}_copy KEY (price) AS {from}");
+        await Sql.BecomesAsync($"SELECT a.n, b.n FROM {Table}_out a JOIN {Table}_copy b USING (price)", "1,1; 1,1");
+
+        await ExecuteAsync($"UPDATE {Table} SET n = 2 WHERE price = 9::money");
+
+        await Sql.BecomesAsync($"SELECT a.n, b.n FROM {Table}_out a JOIN {Table}_copy b USING (price)", "1,1; 2,2");
+        await Sql.RunAsync($"DROP STREAM {Table}_all");
+    }
+
     [LongestTheory]
-    [InlineData("follow_table('#')")]
-    [InlineData("follow('LOG') JOIN # ON id = line::INT")]
-    [InlineData("follow('LOG') a JOIN follow('LOG') b USING (line) JOIN # ON id = line::INT")]
-    public async Task Table_ThatGetsItsTypes_StopsTheQueryThatSortsThem_AndFailsItsReaders(string source)
+    [InlineData("follow_table('#')", "KEY (price)")]
+    [InlineData("follow('LOG') JOIN # ON id = line::INT", "CHANGES AS change")]
+    [InlineData("follow('LOG') a JOIN follow('LOG') b USING (line) JOIN # ON id = line::INT", "KEY (price)")]
+    public async Task Table_ThatGetsItsTypes_StopsTheQueryThatSortsThem_AndFailsItsReaders(string source, string sink)
     {
         using var folder = new TemporaryFolder();
         var log = folder.Write("ids.log", "1\n2\n");
         var from = $"FROM {source.Replace("#", Table, StringComparison.Ordinal).Replace("LOG", log, StringComparison.Ordinal)}";
         await Sql.RunAsync($"CREATE TABLE {Table} AS FROM (VALUES (1, '$9.00'), (2, '$10.00')) t(id, price)");
-        await Sql.RunAsync($"CREATE STREAM {Name} AS SELECT price, count(*) AS n {from} GROUP BY price");
+        await Sql.RunAsync($"CREATE STREAM {Name} INTO TABLE {Table}_out {sink} AS SELECT price, count(*) AS n {from} GROUP BY price");
         await Sql.RunAsync($"CREATE STREAM {Table}_top AS SELECT max(price) AS top {from}");
         await Sql.RunAsync($"CREATE STREAM {Table}_next AS SELECT max(price) AS top FROM follow_view('{Name}')");
         await Sql.BecomesAsync($"FROM {Table}_top", "$9.00");
@@ -61,6 +76,8 @@ public sealed class LaterTypeTests(StreamSilos silos, PostgresForStreams server)
         await File.AppendAllTextAsync(log, "3\n", Token);
         await Sql.BecomesAsync($"FROM {Name}", "$10.00,2; $9.00,1");
         await Sql.FailsSoonAsync($"SELECT max(price) FROM {Name}", "The column price has the type money");
+        await Sql.FailsSoonAsync($"SELECT max(price) FROM {Table}_out", "The column price has the type money");
+        await Sql.BecomesAsync($"SELECT max(n) FROM {Table}_out", "2");
 
         static Task AddTypesAsync(Silo.Sql.Statements.ChangeRun run)
         {

@@ -213,9 +213,6 @@ public sealed partial class RowQueryTests(StreamSilos silos) : IAsyncDisposable
             await Assert.AllAsync(streams, async pair =>
             {
                 var events = pair.Key.Contains("other()", StringComparison.Ordinal) ? 2 * rows : rows;
-
-                // The stream follows a file that it joins with changing rows, and counts its rows as events.
-                events += pair.Key.Contains("'shops.csv' LEFT JOIN", StringComparison.Ordinal) ? 5 : 0;
                 var status = await Eventually.GivesAsync(
                     () => pair.Value.GetStatusAsync(Token), status => status.Events == events || status.Problem is not null);
                 Assert.True(status.Problem is null, $"{pair.Key}: {status.Problem}");

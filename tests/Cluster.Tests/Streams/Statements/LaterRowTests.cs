@@ -20,6 +20,22 @@ public sealed class LaterRowTests(StreamSilos cluster) : IDisposable
     public Task Groups_OfALeftJoin_FollowTheTable() =>
         FollowAsync("area", ["SELECT region, count(*), sum(n) FROM EVENTS LEFT JOIN ZONES USING (k) GROUP BY region"], keepsEvents: false);
 
+    [LongFact]
+    public Task Groups_OfAnInnerJoin_FollowTheTable() =>
+        FollowAsync("tract", ["SELECT region, sum(n) FROM EVENTS JOIN ZONES USING (k) GROUP BY region"], keepsEvents: false);
+
+    [LongestFact]
+    public Task Groups_OfEachInnerJoin_FollowTheTable_AndKeepNoEvents() => FollowAsync(
+        "ward",
+        [
+            "SELECT region, avg(n) FROM ZONES JOIN EVENTS USING (k) WHERE region <> 'z0' AND n > 1 GROUP BY region",
+            "SELECT b.region, count(*) FROM EVENTS e, ZONES a, ZONES b WHERE e.k = a.k AND b.k = a.k + 1 AND a.region <> 'x' GROUP BY 1",
+            "SELECT b.region, max(n) FROM ZONES a JOIN ZONES b ON b.k = a.k + 1 JOIN EVENTS e ON e.k = a.k GROUP BY 1",
+            "SELECT region, count(*) FROM EVENTS JOIN (SELECT *, [k] AS unused FROM ZONES) USING (k) GROUP BY region",
+            "SELECT window_start, region, count(*) FROM MINUTES JOIN ZONES USING (k) GROUP BY ALL",
+        ],
+        keepsEvents: false);
+
     [LongestFact]
     public Task Groups_OfEachForm_FollowTheTable_AndKeepNoEvents() => FollowAsync(
         "plot",
@@ -43,6 +59,8 @@ public sealed class LaterRowTests(StreamSilos cluster) : IDisposable
             "SELECT region, sum(n * length(region)), count(DISTINCT n) FROM EVENTS LEFT JOIN ZONES USING (k) GROUP BY region",
             "SELECT n, region FROM EVENTS LEFT JOIN ZONES USING (k) ORDER BY n DESC, region LIMIT 3",
             "SELECT region, count(*) FROM EVENTS LEFT JOIN ZONES USING (k) GROUP BY ROLLUP (region)",
+            "SELECT sum(n * length(region)) FROM EVENTS JOIN ZONES USING (k)",
+            "SELECT DISTINCT region FROM EVENTS JOIN ZONES USING (k)",
         ],
         keepsEvents: true);
 
@@ -69,6 +87,63 @@ public sealed class LaterRowTests(StreamSilos cluster) : IDisposable
         await Sql.BecomesAsync($"FROM {name}", "a; b; d");
         await Sql.BecomesAsync($"FROM {name}_now", "a; d");
         await Assert.AllAsync([name, $"{name}_now"], one => Sql.RunAsync($"DROP STREAM {one}"));
+    }
+
+    [LongestTheory]
+    [InlineData("cap", "SELECT line FROM EVENTS WHERE line <= (SELECT max(k) FROM KEYS)")]
+    [InlineData("ban", "SELECT count(*) FROM EVENTS WHERE line NOT IN (SELECT k FROM KEYS WHERE k > 'a')")]
+    [InlineData("own", "SELECT line FROM EVENTS WHERE (SELECT count(*) FROM KEYS WHERE k = line) > 0")]
+    [InlineData("either", "SELECT line FROM EVENTS WHERE line IN (FROM KEYS) OR line = 'z'")]
+    [InlineData("shout", "SELECT line FROM EVENTS LEFT JOIN KEYS ON k = line WHERE upper(k) <> 'Z'")]
+    [InlineData("wrap", "SELECT line FROM (SELECT line, k || '!' AS m FROM EVENTS LEFT JOIN KEYS ON k = line) WHERE m <> 'z'")]
+    [InlineData("span", "SELECT count(*) FROM EVENTS JOIN KEYS ON line >= k")]
+    [InlineData("pair", "SELECT line FROM EVENTS a JOIN EVENTS b USING (line) WHERE line <= (SELECT max(k) FROM KEYS)")]
+    [InlineData("rank", "SELECT median(length(line)) FROM EVENTS WHERE line <= (SELECT max(k) FROM KEYS)")]
+    public async Task Query_ThatCanNeitherFollowNorWait_FailsItsReaders_WhenItsTableChanges(string name, string query)
+    {
+        var log = _folder.Write("1.log", "a\nb\n");
+        query = query.Replace("EVENTS", $"follow('{log}')").Replace("KEYS", $"{name}_keys");
+        await Sql.RunAsync($"CREATE TABLE {name}_keys AS SELECT 'a' AS k");
+        var created = await Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM {name}_rows AS {query}"), Token);
+        Assert.Contains(created.Warnings, warning => warning.Contains($"neither follow {name}_keys", StringComparison.Ordinal));
+        var before = await Sql.TextAsync($"FROM {name}_rows");
+
+        await Sql.RunAsync($"INSERT INTO {name}_keys VALUES ('b')");
+
+        await Sql.FailsSoonAsync($"FROM {name}_rows", $"The rows of {name}_keys have changed");
+        await Sql.RunAsync($"ALTER STREAM {name}_rows SET (wait_for_rows = false)");
+        await Eventually.GivesAsync(() => Record.ExceptionAsync(() => Sql.TextAsync($"FROM {name}_rows")).AsTask(), error => error is null);
+        Assert.Equal(before, await Sql.TextAsync($"FROM {name}_rows"));
+        await Sql.RunAsync($"DROP STREAM {name}_rows");
+    }
+
+    [LongestFact]
+    public async Task FinalRows_WhoseEventsNoLaterRowAdmits_UseTheTableOfTheirTime()
+    {
+        (string Query, string Rows)[] streams =
+        [
+            ("SELECT line, k FROM EVENTS LEFT JOIN stamps ON k = line WHERE line <> 'z'", "a,a; b,NULL; c,c"),
+            ("SELECT line, (SELECT k FROM stamps WHERE k = line) FROM EVENTS", "a,a; b,NULL; c,c"),
+            ("FROM (SELECT line, k FROM EVENTS LEFT JOIN stamps ON k = line) WHERE line <> 'z'", "a,a; b,NULL; c,c"),
+            ("SELECT line FROM EVENTS LEFT JOIN stamps ON k = line WHERE k IS NULL", "b"),
+            ("SELECT line FROM EVENTS a JOIN EVENTS b USING (line) LEFT JOIN stamps ON k = line WHERE k IS NULL", "b"),
+            ("SELECT line FROM EVENTS WHERE NOT EXISTS (FROM stamps WHERE k = line)", "b"),
+        ];
+        var log = _folder.Write("1.log", "a\nb\n");
+        await Sql.RunAsync("CREATE TABLE stamps AS SELECT 'a' AS k");
+        foreach (var (i, stream) in streams.Index())
+        {
+            var statement = $"CREATE STREAM stamped{i} AS {stream.Query.Replace("EVENTS", $"follow('{log}')")}";
+            var created = await Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
+            Assert.DoesNotContain(created.Warnings, warning => warning.Contains("neither follow", StringComparison.Ordinal));
+            Assert.NotEmpty(await Sql.TextAsync($"FROM stamped{i}"));
+        }
+
+        await Sql.RunAsync("INSERT INTO stamps VALUES ('b'), ('c')");
+        await File.AppendAllTextAsync(log, "c\n", Token);
+
+        await Assert.AllAsync(streams.Index(), stream => Sql.BecomesAsync($"FROM stamped{stream.Index}", stream.Item.Rows));
+        await Assert.AllAsync(streams.Index(), stream => Sql.RunAsync($"DROP STREAM stamped{stream.Index}"));
     }
 
     [LongestTheory]
@@ -123,7 +198,9 @@ public sealed class LaterRowTests(StreamSilos cluster) : IDisposable
         await File.AppendAllTextAsync(file, Events(6), Token);
         await Sql.RunAsync($"UPDATE {name} SET region = 'z2' WHERE k = 1");
         await Sql.RunAsync($"DELETE FROM {name} WHERE k = 0");
+        await Sql.RunAsync($"ALTER STREAM {name}0 REFRESH");
         await EqualAsync();
+        Assert.Equal(24, (await cluster.Client.Streams.Get($"{name}0").GetStatusAsync(Token)).Events);
         await Assert.AllAsync(queries.Index(), query => Sql.RunAsync($"DROP STREAM {name}{query.Index}"));
 
         static string Events(int first) => string.Concat(

@@ -73,7 +73,8 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         using var folder = new TemporaryFolder();
         var (log, weights) = (folder.Write("1.log", "a\n"), folder.Write("weights.csv", "line,weight\na,0\n"));
         await Sql.RunAsync(
-            $"CREATE STREAM busy AS SELECT count(*), max(weight) FROM follow('{log}') JOIN read_csv('{weights}') USING (line)");
+            "CREATE STREAM busy WITH (wait_for_rows = false) AS "
+            + $"SELECT count(*), max(weight) FROM follow('{log}') JOIN read_csv('{weights}') USING (line)");
         var refreshing = RefreshAsync();
         var events = 1;
         for (var isLast = false; !isLast; events++)

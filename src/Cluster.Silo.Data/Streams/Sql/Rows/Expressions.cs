@@ -38,7 +38,13 @@ internal sealed class Expressions(PlanningSession session, StreamTree tree)
     public string NewColumn() => FormattableString.Invariant($"\"cluster {_columns++}\"");
 
     /// <summary>Whether some rows are those of a joined table that has become a source.</summary>
-    public bool IsFollowed(Relation rows) => rows is Scan scan && tree.Followed.ContainsKey(scan.Source);
+    public bool IsFollowed(Relation rows) => rows switch
+    {
+        Scan scan => tree.Followed.ContainsKey(scan.Source),
+        Filter filter => IsFollowed(filter.Input),
+        JoinRelation join => IsFollowed(join.Left),
+        _ => false,
+    };
 
     /// <summary>The columns of a query that must be able to run by itself.</summary>
     public async Task<IReadOnlyList<ResultColumn>> DescribeAsync(JsonObject query)

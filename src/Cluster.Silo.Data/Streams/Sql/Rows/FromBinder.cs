@@ -14,7 +14,7 @@ internal enum LaterRows
     /// <summary>Events that a join drops wait for their row.</summary>
     Awaited,
 
-    /// <summary>Those of an inner join wait. The result can change, so the other joins follow their tables.</summary>
+    /// <summary>The result can change, so joins follow their tables.</summary>
     Followed,
 }
 
@@ -162,16 +162,39 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree, Later
     {
         var joinsEvents = join is { IsRowWise: true, Left: { IsAppendOnly: true, IsConstant: false } } && tree.HasCopy(inner);
         join = join with { LooksUp = joinsEvents && later != LaterRows.Ignored };
-        var expectsUnmatched = joinsEvents && later == LaterRows.Followed && join.Kind != "INNER";
-        var givesFinalRows = (join.IsAppendOnly && !expectsUnmatched) || join.Lags.Count > 0;
-        var hasKeys = !join.IsAsOf && join.Compared(condition => condition.IsEquality).Any();
-        if (givesFinalRows || !hasKeys || join.IsConstant)
+        var eventsFollow = joinsEvents && later == LaterRows.Followed;
+        var givesFinalRows = (join.IsAppendOnly && !eventsFollow) || join.Lags.Count > 0;
+        return givesFinalRows || join.IsConstant ? join : await FollowSidesAsync(join);
+    }
+
+    /// <summary>Makes sources of the tables in a join, if it has an equality.</summary>
+    private async Task<JoinRelation> FollowSidesAsync(JoinRelation join)
+    {
+        if (join.IsAsOf || !join.Compared(condition => condition.IsEquality).Any())
             return join;
 
         var (left, right) = (await SideAsync(join.Left), await SideAsync(join.Right));
         return new(join.Kind, join.IsAsOf, left, right, join.Conditions) { LooksUp = join.LooksUp && right.IsConstant };
 
-        async Task<Relation> SideAsync(Relation side) => side is ConstantRows rows ? await tree.TryFollowAsync(rows) ?? side : side;
+        async Task<Relation> SideAsync(Relation side) => side switch
+        {
+            ConstantRows rows => await tree.TryFollowAsync(rows) ?? side,
+            JoinRelation { IsConstant: true } tables => await FollowSidesAsync(tables),
+            _ => side,
+        };
+    }
+
+    /// <summary>Follows the tables after commas, now that WHERE has given their joins a condition.</summary>
+    private async Task<Relation> FollowCommasAsync(Relation rows)
+    {
+        if (rows is Filter filter)
+            return new Filter(await FollowCommasAsync(filter.Input), filter.Condition);
+
+        if (rows is not JoinRelation join)
+            return rows;
+
+        join = join.With(await FollowCommasAsync(join.Left), join.Right, join.Conditions);
+        return join.Waits ? await FollowSidesAsync(join) : join;
     }
 
     private async Task<Condition[]> ConditionsAsync(IEnumerable<JsonObject> resolved)
@@ -222,7 +245,7 @@ internal sealed class FromBinder(PlanningSession session, StreamTree tree, Later
             }
         }
 
-        return rows;
+        return later == LaterRows.Followed ? await FollowCommasAsync(rows) : rows;
     }
 
     private async Task<Scope> UnionAsync(JsonObject union, IReadOnlyList<ResultColumn> described)

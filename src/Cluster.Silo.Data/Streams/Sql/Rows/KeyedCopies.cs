@@ -4,8 +4,8 @@ using Cluster.Silo.Sql.Workers;
 
 namespace Cluster.Silo.Streams.Sql.Rows;
 
-/// <summary>The tables that a stream with rows by key joins: as they were when it was created, and as they are now.</summary>
-internal sealed class KeyedCopies(IReadOnlyList<JoinedTable> stored, CurrentTables current, ScriptWorkers workers)
+/// <summary>The tables that a stream joins: as they were when it was created, and as they are now.</summary>
+internal sealed class KeyedCopies(string stream, IReadOnlyList<JoinedTable> stored, CurrentTables current, ScriptWorkers workers)
 {
     public const string Remedy = "Join a table that changes when you query the view, or read it with follow_table or follow_postgres.";
 
@@ -15,40 +15,31 @@ internal sealed class KeyedCopies(IReadOnlyList<JoinedTable> stored, CurrentTabl
 
     public CurrentTables Current => current;
 
-    /// <summary>The stream's name if no step may join other rows than the stored ones, as in some plans that 0.5.0 stored.</summary>
-    public string? FixedIn { get; init; }
+    /// <summary>The copies that the stream can neither follow nor wait for, so that earlier events would miss their change.</summary>
+    public IReadOnlyList<JoinedTable> Fixed { get; init; } = [];
 
-    /// <summary>The remedy for a stream that <see cref="FixedIn"/> names.</summary>
-    public static string RemedyFor(string stream) =>
-        $"Create it again, so that its events wait for their rows. Or run ALTER STREAM {stream} SET (wait_for_rows = false).";
+    /// <summary>The remedy for a change of <see cref="Fixed"/> copies.</summary>
+    public static string RemedyFor(string stream) => "Create it again, so that all events meet the new rows. "
+        + $"If only later events need them, run ALTER STREAM {stream} SET (wait_for_rows = false).";
 
     public static string NamesOf(IEnumerable<JoinedTable> copies) => string.Join(", ", copies.SelectMany(copy => copy.Origins).Distinct());
 
-    /// <summary>Updates <see cref="Current"/>, and returns why a step cannot run now, or null.</summary>
-    /// <param name="used">The stored copies that the step reads.</param>
-    /// <param name="mayChange">Whether the step can join other rows than these.</param>
+    /// <summary>Returns the problem if the last update has found other rows in a table that must not change, or null.</summary>
+    /// <param name="kept">More such tables: the stream keeps rows that it must join with them again.</param>
     /// <param name="stop">Stops the check.</param>
-    public async Task<string?> CheckAsync(List<JoinedTable> used, bool mayChange, CancellationToken stop)
+    public async Task<string?> FindChangeAsync(IReadOnlyList<JoinedTable> kept, CancellationToken stop)
     {
-        try
+        var now = current.Last;
+        foreach (var copy in now.Stamp is null ? [] : kept.Union(Fixed))
         {
-            var now = used.Count == 0 ? current.Last : await current.UpdateAsync(stop);
-            var mayDiffer = mayChange && FixedIn is null;
-            foreach (var copy in mayDiffer || now.Stamp is null ? [] : used)
+            if (await DiffersAsync(copy, now, stop))
             {
-                if (await DiffersAsync(copy, now, stop))
-                {
-                    return $"The rows of {NamesOf([copy])} have changed since the stream was created. "
-                        + (FixedIn is null ? $"Create it again. {Remedy}" : RemedyFor(FixedIn));
-                }
+                return $"The rows of {NamesOf([copy])} have changed since the stream was created. "
+                    + (kept.Contains(copy) ? $"Create it again. {Remedy}" : RemedyFor(stream));
             }
+        }
 
-            return null;
-        }
-        catch (ClusterException e)
-        {
-            return e.Message;
-        }
+        return null;
     }
 
     /// <summary>Compares the rows, because a compaction or a change of other columns also makes a new version.</summary>

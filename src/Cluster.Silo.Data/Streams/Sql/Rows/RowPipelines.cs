@@ -22,12 +22,10 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
     private readonly ConditionalWeakTable<StreamCode, KeyedCopies> _copies = [];
 
     /// <summary>The warning that a change of a joined table blocks the stream, or null.</summary>
-    public static string? Warning(RowQuery query) =>
-        query.Plan.Steps.Where(step => !MayJoinCurrentRows(query.Plan, step)).SelectMany(step => UsedBy(step, query.Copies)).ToList()
-            is [_, ..] copies
-            ? $"The stream keeps rows that it has joined with {KeyedCopies.NamesOf(copies)}, and cannot go on once those rows change. "
-                + KeyedCopies.Remedy
-            : null;
+    public static string? Warning(RowQuery query) => JoinedWithKeptRows(query.Plan, query.Copies) is [_, ..] copies
+        ? $"The stream keeps rows that it has joined with {KeyedCopies.NamesOf(copies)}, and cannot go on once those rows change. "
+            + KeyedCopies.Remedy
+        : null;
 
     /// <summary>The folder of the relative paths that a stream joins; empty if its plan does not have it.</summary>
     public static string FolderOf(StreamCode code) =>
@@ -38,7 +36,10 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         string name, RowQuery query, string folder, StreamSink<string>? sink, StreamSink<DeadLetter>? deadLetters, TimeSpan? keep,
         CancellationToken stop)
     {
-        var origins = new CopyOrigins([.. query.Copies.Select(copy => copy with { Rows = [] })], folder);
+        var origins = new CopyOrigins([.. query.Copies.Select(copy => copy with { Rows = [] })], folder)
+        {
+            Fixed = [.. query.Fixed.Select(copy => copy.Name)],
+        };
         var plan = query.Plan with
         {
             Copies = query.Copies.ToDictionary(copy => copy.Name, _ => $"{Guid.NewGuid():N}.table"),
@@ -62,7 +63,7 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             JsonSerializer.Deserialize<ContinuousPlan>(plan.Sources[source].Reading!)!, hasSink: false, workers)
         {
             Joined = (await CopiesAsync(code, stop)).Current,
-            Fixed = await CopiesAsync(code, stop) is { FixedIn: not null } copies ? copies : null,
+            Fixed = await CopiesAsync(code, stop) is { Fixed.Count: > 0 } copies ? copies : null,
             MaxBlockBytes = MaxOutputBytes / 4,
         };
     }
@@ -75,7 +76,7 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
     public async Task<byte[]> ReadAsync(string query, TableCopies copies, CancellationToken stop)
     {
         var script = new SqlScript(MaxOutputBytes);
-        foreach (var copy in copies.Tables.Where(copy => query.Contains(copy.Name, StringComparison.Ordinal)))
+        foreach (var copy in copies.Tables.Where(copy => copy.IsReadBy(query)))
             script.Files(copy.Name, [script.Input(copy.Rows)]);
 
         var lines = script.Lines(query);
@@ -86,12 +87,29 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
     public async Task<long?> StampAsync(StreamCode code, CancellationToken cancellationToken) =>
         await (await CopiesAsync(code, cancellationToken)).Current.TryUpdateAsync(cancellationToken);
 
+    public async Task<string?> FindChangeAsync(StreamCode code, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var copies = await CopiesAsync(code, cancellationToken);
+            var kept = JoinedWithKeptRows(SettingsOf(code).Plan, copies.Stored);
+            if (kept.Count + copies.Fixed.Count > 0)
+                await copies.Current.UpdateIfDueAsync(cancellationToken);
+
+            return await copies.FindChangeAsync(kept, cancellationToken);
+        }
+        catch (ClusterException e)
+        {
+            return e.Message;
+        }
+    }
+
     public StepRunner RunnerOf(StreamCode code) => async (step, rows, stop) =>
     {
         var (plan, script) = (SettingsOf(code).Plan, new SqlScript(MaxOutputBytes));
         var copies = await CopiesAsync(code, stop);
         var isCurrent = MayJoinCurrentRows(plan, step);
-        if (await copies.CheckAsync(UsedBy(step, copies.Stored), mayChange: isCurrent, stop) is { } problem)
+        if (await CheckAsync(copies, UsedBy(step, copies.Stored), isCurrent, stop) is { } problem)
             return ([], problem);
 
         foreach (var copy in UsedBy(step, isCurrent ? copies.Current.Last.Tables : copies.Stored))
@@ -119,7 +137,27 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
         step.IsAppendOnly || (plan.IsAppendOnly && step.Kind is RowStepKind.Map or RowStepKind.Join);
 
     private static List<JoinedTable> UsedBy(RowStep step, IEnumerable<JoinedTable> copies) =>
-        [.. copies.Where(copy => step.Query.Contains(copy.Name, StringComparison.Ordinal))];
+        [.. copies.Where(copy => copy.IsReadBy(step.Query))];
+
+    private static List<JoinedTable> JoinedWithKeptRows(RowPlan plan, IReadOnlyList<JoinedTable> copies) =>
+        [.. plan.Steps.Where(step => !MayJoinCurrentRows(plan, step)).SelectMany(step => UsedBy(step, copies)).Distinct()];
+
+    /// <summary>Updates the copies that a step reads, and returns why it cannot run now, or null.</summary>
+    private static async Task<string?> CheckAsync(KeyedCopies copies, List<JoinedTable> used, bool mayChange, CancellationToken stop)
+    {
+        if (used.Count == 0)
+            return null;
+
+        try
+        {
+            await copies.Current.UpdateAsync(stop);
+            return await copies.FindChangeAsync(mayChange ? [] : used, stop);
+        }
+        catch (ClusterException e)
+        {
+            return e.Message;
+        }
+    }
 
     /// <summary>Adds the file of an input to a script, and returns the query that reads it.</summary>
     private static string Define(SqlScript script, RowTablePlan table, List<StepRows> rows)
@@ -153,17 +191,31 @@ internal sealed class RowPipelines(StreamServices services, ScriptWorkers worker
             return known;
 
         var (stream, plan, _) = SettingsOf(code);
-        var isFixed = plan is { Origins: null, Copies.Count: > 0 } && !code.IgnoresLaterRows;
-        var (tables, folder) = plan.Origins is not null ? JsonSerializer.Deserialize<CopyOrigins>(plan.Origins)!
-            : isFixed ? new(await earlier.FindAsync(stream, code.Sql!, plan.Copies.Keys, stop), "")
-            : new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "");
-        var stored = await Task.WhenAll(
-            tables.Select(async table => table with { Rows = await services.Documents(stream, stop).ReadAsync(plan.Copies[table.Name]) }));
-        var current = planner.Follow(stored, folder, services.WatchTypes(code));
-        var copies = new KeyedCopies(stored, current, workers) { FixedIn = isFixed ? stream : null };
+        var origins = plan.Origins is null
+            ? await FindOriginsAsync(code, stop)
+            : JsonSerializer.Deserialize<CopyOrigins>(plan.Origins)!;
+        var stored = await Task.WhenAll(origins.Tables.Select(
+            async table => table with { Rows = await services.Documents(stream, stop).ReadAsync(plan.Copies[table.Name]) }));
+        var copies = new KeyedCopies(stream, stored, planner.Follow(stored, origins.Folder, services.WatchTypes(code)), workers)
+        {
+            Fixed = code.IgnoresLaterRows ? [] : [.. stored.IntersectBy(origins.Fixed, table => table.Name)],
+        };
         return _copies.GetOrAdd(code, copies);
     }
 
+    /// <summary>A plan that 0.5.0 stored has only the rows of its copies, and can neither follow them nor wait.</summary>
+    private async Task<CopyOrigins> FindOriginsAsync(StreamCode code, CancellationToken stop)
+    {
+        var (stream, plan, _) = SettingsOf(code);
+        return plan.Copies.Count == 0 || code.IgnoresLaterRows
+            ? new([.. plan.Copies.Keys.Select(name => new JoinedTable(name, []))], "")
+            : new(await earlier.FindAsync(stream, code.Sql!, plan.Copies.Keys, stop), "") { Fixed = [.. plan.Copies.Keys] };
+    }
+
     /// <summary>The copies without their rows, and the folder of their relative paths.</summary>
-    private sealed record CopyOrigins(JoinedTable[] Tables, string Folder);
+    private sealed record CopyOrigins(JoinedTable[] Tables, string Folder)
+    {
+        /// <summary>The names of <see cref="RowQuery.Fixed"/>.</summary>
+        public string[] Fixed { get; init; } = [];
+    }
 }

@@ -17,7 +17,11 @@ namespace Cluster.Silo.Streams.Sql.Rows;
 /// <param name="Copies">The tables that the steps read.</param>
 /// <param name="KeepsEvents">Whether the state grows with each event.</param>
 internal sealed record RowQuery(
-    RowPlan Plan, Node[] Inputs, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<JoinedTable> Copies, bool KeepsEvents);
+    RowPlan Plan, Node[] Inputs, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<JoinedTable> Copies, bool KeepsEvents)
+{
+    /// <summary>The copies that the stream can neither follow nor wait for. A change of their rows blocks it.</summary>
+    public IReadOnlyList<JoinedTable> Fixed { get; init; } = [];
+}
 
 /// <summary>Plans the queries whose partial results cannot be merged.</summary>
 internal static class RowPlanner
@@ -27,10 +31,10 @@ internal static class RowPlanner
     /// <param name="sources">The sources. One that is used twice is listed twice.</param>
     /// <param name="keys">The columns that must identify a row of the result.</param>
     /// <param name="hasKeep">Whether events expire.</param>
-    /// <param name="waitsForRows">Whether a row that a table gains later meets the events that had no match.</param>
+    /// <param name="later">What the statement asks for. A result that can change follows its tables rather than wait.</param>
     /// <exception cref="TableException">The query is wrong, or no stream can keep its result up to date.</exception>
     public static async Task<RowQuery> PlanAsync(
-        PlanningSession session, string query, IReadOnlyList<FollowedSource> sources, string[] keys, bool hasKeep, bool waitsForRows)
+        PlanningSession session, string query, IReadOnlyList<FollowedSource> sources, string[] keys, bool hasKeep, LaterRows later)
     {
         var tree = new StreamTree(session, sources);
         await tree.ParseAsync(query);
@@ -39,10 +43,10 @@ internal static class RowPlanner
         if (tree.Root["modifiers"] is JsonArray and [{ } only] && only.Type() == "ORDER_MODIFIER" && SelectBinder.OnlyFilters(tree.Root))
             throw Refusal.Of("it sorts all rows of the stream", "Add LIMIT, or sort when you query the view.");
 
-        var (rows, outputs) = await BindAsync(waitsForRows ? LaterRows.Awaited : LaterRows.Ignored);
-        var mayFollow = waitsForRows && !hasKeep && tree.Copies.Count > 0;
+        var (rows, outputs) = await BindAsync(later);
+        var mayFollow = later == LaterRows.Awaited && !hasKeep && tree.Copies.Count > 0;
         if (mayFollow && rows is { IsAppendOnly: false, FinalAt: null })
-            (rows, outputs) = await BindAsync(LaterRows.Followed);
+            (rows, outputs) = await BindAsync(later = LaterRows.Followed);
 
         var writer = new StepWriter(session);
         var (steps, time) = (new RelationSteps(writer, hasKeep), rows.IsAppendOnly ? null : rows.FinalAt);
@@ -65,9 +69,18 @@ internal static class RowPlanner
             Columns = ResultLines.Describe(columns),
             IsAppendOnly = rows.IsAppendOnly,
         };
-        return new(plan, [.. inputs.Select(input => input.Node)], columns, tree.Copies, steps.KeepsEvents);
+        List<string> fixedUses = later switch
+        {
+            LaterRows.Followed => [.. plan.Steps.Select(step => step.Query), .. sources.SelectMany(source => source.Queries)],
+            LaterRows.Awaited => [.. DecidingTables.UsesIn(rows)],
+            _ => [],
+        };
+        return new(plan, [.. inputs.Select(input => input.Node)], columns, tree.Copies, steps.KeepsEvents)
+        {
+            Fixed = [.. tree.Copies.Where(copy => fixedUses.Exists(copy.IsReadBy))],
+        };
 
-        Task<(Relation, string[])> BindAsync(LaterRows later) => new FromBinder(session, tree, later).BindAsync(tree.Root);
+        Task<(Relation, string[])> BindAsync(LaterRows way) => new FromBinder(session, tree, way).BindAsync(tree.Root);
     }
 
     /// <summary>Describes a source, or the tables of one database, now that the used columns are known.</summary>
@@ -92,6 +105,9 @@ internal static class RowPlanner
         {
             var types = first.Source.Columns.Where(one => first.UsedColumns.Contains(one.Name))
                 .ToDictionary(one => one.Name, one => one.Type);
+            if (tree.Followed.ContainsKey(first) && types.Values.FirstOrDefault(type => !ResultLines.Preserves(type)) is { } unnamed)
+                throw Refusal.Of($"it keeps a column of type {unnamed} from a joined table", "Select the columns by name.");
+
             var values = types.Count == 0
                 ? ""
                 : $", unnest(json_transform_strict(text.c1, {SqlText.Quoted(JsonSerializer.Serialize(types))}))";

@@ -35,18 +35,18 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
 
     public bool HasCopy(JsonNode node) => node.Nodes().Any(table => Copies.Any(copy => copy.Name == table.Text("table_name")));
 
-    /// <summary>Makes a source of a query over the copies. Returns null if it reads none, or has a column that JSON may change.</summary>
+    /// <summary>Makes a source of a query over the copies. Returns null if it reads none, or if JSON may change a named column.</summary>
     public async Task<Scan?> TryFollowAsync(ConstantRows rows)
     {
         var copies = Copies.Where(copy => rows.Query.Contains(copy.Name, StringComparison.Ordinal)).ToList();
         if (copies.Count == 0)
             return null;
 
-        SqlField[] columns = [.. (await session.DescribeAsync(rows.Query))
-            .Zip(rows.Names, (column, name) => new SqlField(name.Trim('"'), StepWriter.TypeOf(column)))];
-        if (!Array.TrueForAll(columns, column => ResultLines.Preserves(column.Type)))
+        var described = await session.DescribeAsync(rows.Query);
+        if (described.Any(column => !ResultLines.Preserves(StepWriter.TypeOf(column)) && IsNamed(column.Name)))
             return null;
 
+        SqlField[] columns = [.. described.Zip(rows.Names, (column, name) => new SqlField(name.Trim('"'), StepWriter.TypeOf(column)))];
         var name = FormattableString.Invariant($"join {Followed.Count + 1} with {KeyedCopies.NamesOf(copies)}");
         var source = new FollowedSource(sources.Count + Followed.Count, new SqlSource(SqlSourceKind.View, name) { Columns = columns });
         Followed[source] = $"FROM ({rows.Query}) t({string.Join(", ", rows.Names)})";
@@ -106,6 +106,9 @@ internal sealed class StreamTree(PlanningSession session, IReadOnlyList<Followed
         (table["alias"], table["column_name_alias"]) = ("", new JsonArray());
         return table;
     }
+
+    private bool IsNamed(string column) => Root.Nodes().Select(node => node["column_names"] ?? node["using_columns"]).OfType<JsonArray>()
+        .SelectMany(names => names).Any(name => SqlText.IsSameName((string)name!, column));
 
     /// <summary>Replaces the outermost window function or use of a WITH query. Returns false if none is left.</summary>
     private bool ReplaceNext()

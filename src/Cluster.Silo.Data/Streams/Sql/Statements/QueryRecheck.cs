@@ -1,11 +1,15 @@
 using System.Text.Json;
+using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Silo.Streams.Sql.Sources;
+using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
@@ -15,11 +19,12 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <summary>
-/// Checks the query of a stored stream with the types that its columns have now, and gives them to its view. See <see cref="TypeWatch"/>.
+/// Checks the query of a stored stream with the types that its columns have now, and gives them to its view and its table.
+/// See <see cref="TypeWatch"/>.
 /// </summary>
 internal sealed class QueryRecheck(
     SourceColumns columns, DatabaseColumns databases, QueryWorkers workers, Func<QueryBinder> newBinder, StreamFinder finder,
-    IGrainFactory grains)
+    KeyedTables tables, TableWrites writes, IGrainFactory grains)
 {
     /// <exception cref="ClusterException">CREATE STREAM would refuse the query, or a source cannot be read.</exception>
     public async Task RunAsync(StreamCode code, CancellationToken stop)
@@ -40,18 +45,21 @@ internal sealed class QueryRecheck(
             var session = new PlanningSession(workers, newBinder, folder, stop);
             var tree = new StreamTree(session, sources);
             await tree.ParseAsync(create.Query.Text);
-            await RetypeViewAsync(create.Name, code, await session.CheckAsync(tree.Root), stop);
+            await RetypeAsync(create.Name, code, await session.CheckAsync(tree.Root), stop);
         }
         catch (TableException e)
         {
-            throw new ClusterException($"The stream was planned with other types. {e.Message} Drop the stream and create it again.");
+            throw new OutdatedPlanException($"The stream was planned with other types. {e.Message} Drop the stream and create it again.");
         }
     }
 
-    private async Task RetypeViewAsync(string name, StreamCode code, IReadOnlyList<ResultColumn> result, CancellationToken stop)
+    private async Task RetypeAsync(string name, StreamCode code, IReadOnlyList<ResultColumn> result, CancellationToken stop)
     {
         if (await finder.LocateAsync(name, stop) is not { Plan: var plan } || plan.Sql != code.Sql)
             return;
+
+        if (code.Outputs.FirstOrDefault(output => !output.TakesDeadLetters)?.Sink is SqlSink { IsTable: true } sink)
+            await RetypeTableAsync(sink.Name, result, stop);
 
         var types = new Dictionary<string, string>(plan.SourceTypes ?? []);
         var changed = result.Where(one => one.SourceType is not null && one.SourceType != types.GetValueOrDefault(one.Name)).ToList();
@@ -62,6 +70,25 @@ internal sealed class QueryRecheck(
         changed.ForEach(column => types[column.Name] = column.SourceType!);
         var next = plan with { SourceTypes = types, Revision = Guid.NewGuid() };
         await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(name).ReviseAsync(plan.Revision, next, stop), stop);
+    }
+
+    private async Task RetypeTableAsync(string table, IReadOnlyList<ResultColumn> result, CancellationToken stop)
+    {
+        var known = (await writes.BeginAsOwnerAsync(table, stop)).Schema?.Columns ?? [];
+        if (known.Any(column => Retyped(column).SourceType != column.SourceType))
+            await tables.PublishAsync(table, new($"cluster-types-{Guid.NewGuid():N}", 0), RedefineAsync, stop);
+
+        Task RedefineAsync(ChangeRun run)
+        {
+            var schema = run.Target.Table.Schema;
+            run.Edit.Redefine(schema with { Columns = [.. schema.Columns.Select(Retyped)] });
+            return Task.CompletedTask;
+        }
+
+        TableColumn Retyped(TableColumn column) => column.QueryType == FileColumn.Text
+            && result.FirstOrDefault(one => SqlText.IsSameName(one.Name, column.Name))?.SourceType is { } type
+                ? column with { SourceType = type }
+                : column;
     }
 
     private async Task<FollowedSource> FindAsync(StreamCode code, int number, SqlSource given, CancellationToken stop) => given.Kind switch

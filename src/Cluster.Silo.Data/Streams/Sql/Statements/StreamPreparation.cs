@@ -84,16 +84,22 @@ internal sealed class StreamPreparation(
         CreateStream create, List<FollowedSource> sources, StatementAttempt attempt, CancellationToken stop)
     {
         var session = new PlanningSession(workers, newBinder, create.Query.Folder, stop);
-        var (merged, keyed) = await ChoosePlanAsync(create, sources, session, stop);
-        attempt.Warnings.AddRange(merged?.Warnings ?? session.Warnings);
+        var (merged, keyed, fixedCopies) = await ChoosePlanAsync(create, sources, session, stop);
+        attempt.Warnings.AddRange(keyed is null ? merged!.Warnings : session.Warnings);
         if (keyed is { KeepsEvents: true })
         {
             attempt.Warnings.Add("The stream keeps each event in memory. To free them, use KEEP, or watermarks with windows or time bounds."
                 + (keyed.Copies.Count > 0 && create.Options.WaitsForRows ? $" {RowPlan.WithoutWaiting}" : ""));
         }
 
+        if (fixedCopies.Count > 0)
+        {
+            attempt.Warnings.Add($"The stream can neither follow {KeyedCopies.NamesOf(fixedCopies)} nor wait for a row, "
+                + $"so it is blocked when those rows change. {RowPlan.WithoutWaiting}");
+        }
+
         // A plan that keeps rows checks KEY while it runs.
-        var result = keyed is null ? ResultShape.Of(merged!) : new(keyed.Columns, !keyed.Plan.Changes, !keyed.Plan.Changes, []);
+        var result = merged is not null ? ResultShape.Of(merged) : new(keyed!.Columns, !keyed.Plan.Changes, !keyed.Plan.Changes, []);
         if (create.Keep is not null && !result.IsAppendOnly && !Array.Exists(keyed!.Plan.Tables, table => table.Expiry >= RowExpiry.Forget))
             throw new SqlFailedException("KEEP limits events, their keys and final rows, but the rows of this result change. Remove KEEP.");
 
@@ -123,23 +129,29 @@ internal sealed class StreamPreparation(
         }
     }
 
-    private async Task<(ContinuousPlan? Merged, RowQuery? Keyed)> ChoosePlanAsync(
+    /// <summary>Returns the plans, of which the keyed one runs if there is one, and the tables whose change blocks it.</summary>
+    private async Task<(ContinuousPlan? Merged, RowQuery? Keyed, IReadOnlyList<JoinedTable> Fixed)> ChoosePlanAsync(
         CreateStream create, List<FollowedSource> sources, PlanningSession session, CancellationToken stop)
     {
         var merged = sources is [{ HasEvents: true } only] ? await TryPlanMergingAsync(create, only, stop) : null;
         var waits = create.Options.WaitsForRows;
         if (merged is not null && (!waits || await SufficesAsync(merged)))
-            return (merged, null);
+            return (merged, null, []);
 
         try
         {
             var keys = create.Sink is { TakesRemovals: true, ChangeColumn: null } ? create.Sink.Keys : [];
-            return (null, await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero, waits));
+            var later = !waits ? LaterRows.Ignored : merged is { IsAppendOnly: false } ? LaterRows.Followed : LaterRows.Awaited;
+            var keyed = await RowPlanner.PlanAsync(session, create.Query.Text, sources, keys, create.Keep > TimeSpan.Zero, later);
+            if (merged is null || keyed.Fixed.Count < keyed.Copies.Count)
+                return (merged, keyed, keyed.Fixed);
         }
         catch (TableException e) when (merged is not null && Refusal.Is(e))
         {
-            throw new TableException($"{e.Message} {RowPlan.WithoutWaiting}");
+            // The merging plan is right for as long as its tables stay the same.
         }
+
+        return (merged, null, [.. merged.Tables.Where(table => table.IsReadBy(merged.Partial))]);
 
         Task<bool> SufficesAsync(ContinuousPlan plan) =>
             UnmatchedEvents.SufficeAsync(plan, sources[0].Columns, new PlanningSession(workers, newBinder, plan.Folder, stop));

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Sql.Rows;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -11,15 +12,17 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <summary>Runs ALTER STREAM ... REFRESH. The stream continues from its last epoch, with new copies of the tables that it joins.</summary>
 internal sealed class TableRefresh(
-    StreamPlanner planner, SqlPipelines pipelines, StreamServices services, StreamFinder finder, IGrainFactory grains)
+    StreamPlanner planner, SqlPipelines pipelines, RowPipelines keyed, StreamServices services, StreamFinder finder, IGrainFactory grains)
 {
     public async Task<string> RunAsync(StreamPlan stream, StatementAttempt attempt, CancellationToken stop)
     {
         var code = stream.Sql is null ? null : await services.CodeOfAsync(stream);
         if (code is { HasTables: true } && stream.Documents is [_, ..])
         {
-            throw new SqlFailedException(
-                $"The stream {stream.Name} keeps rows by key, and reads its tables by itself. If a change blocks it, create it again.");
+            await keyed.CurrentTablesAsync(stream, stop);
+            return await keyed.FindChangeAsync(code, stop) is { } problem
+                ? throw new SqlFailedException(problem)
+                : $"The stream {stream.Name} follows its tables by itself.";
         }
 
         if (code is not { HasTables: false } || code.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })

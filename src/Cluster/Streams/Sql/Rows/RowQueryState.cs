@@ -27,6 +27,10 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     private long? _tables;
     private Task<long?>? _nextTables;
 
+    /// <summary>See <see cref="IStepRunners.FindChangeAsync"/>.</summary>
+    private string? _change;
+    private Task<string?>? _nextChange;
+
     /// <summary>The first epoch of a run always runs the steps, to find out whether any still fails.</summary>
     private bool _hasRead = true;
 
@@ -43,12 +47,12 @@ internal sealed class RowQueryState : OperatorState, ISqlState
 
     public override long Count => _store.Count;
 
-    public override string? Problem => _error is null
-        ? null
+    public override string? Problem => _error is null || _error == _change
+        ? _change
         : $"The query fails on the current rows, so its result stays as it was. "
             + $"Correct them at their source, or change the query. {_error}";
 
-    public override bool HasFault => _error is not null;
+    public override bool HasFault => Problem is not null;
 
     public SqlExchange Exchange { get; private set; } = null!;
 
@@ -72,6 +76,7 @@ internal sealed class RowQueryState : OperatorState, ISqlState
     public bool EndReading()
     {
         (var hasRead, _hasRead) = (_hasRead, false);
+        PollChange();
         return hasRead || Array.Exists(_steps, step => step.HasDue(MicrosOf(_flow.Run.Clock()))) || PollTables();
     }
 
@@ -127,6 +132,15 @@ internal sealed class RowQueryState : OperatorState, ISqlState
         var stamp = _nextTables?.GetAwaiter().GetResult();
         _nextTables = Task.Run(() => Runners.StampAsync(_flow.Code, _flow.Run.Stopping));
         return IsNew(stamp);
+    }
+
+    private void PollChange()
+    {
+        if (_plan.Copies.Count == 0 || _nextChange is { IsCompleted: false })
+            return;
+
+        _change = _nextChange?.GetAwaiter().GetResult();
+        _nextChange = Task.Run(() => Runners.FindChangeAsync(_flow.Code, _flow.Run.Stopping));
     }
 
     private bool IsNew(long? stamp) => stamp is not null && stamp != _tables;

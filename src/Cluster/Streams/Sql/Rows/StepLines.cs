@@ -25,6 +25,9 @@ internal interface IStepRunners
 
     /// <summary>Returns a number that changes with the tables that a stream joins, or null while they cannot be read.</summary>
     Task<long?> StampAsync(StreamCode code, CancellationToken cancellationToken);
+
+    /// <summary>Returns the problem if a joined table has changed and the result cannot follow it, or null.</summary>
+    Task<string?> FindChangeAsync(StreamCode code, CancellationToken cancellationToken);
 }
 
 /// <summary>Reads the output of a step. Each line is a JSON object with one list of strings: table, tag, key and row.</summary>
