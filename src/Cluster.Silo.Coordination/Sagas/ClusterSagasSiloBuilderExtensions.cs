@@ -34,6 +34,8 @@ public static class ClusterSagasSiloBuilderExtensions
         builder.AddGrainService<SagaHost>();
         services.AddSingleton<SiloCalls<ISagaHost>>();
         services.AddSingleton<SagaSilos>();
+        services.AddSingleton<SagaLister>();
+        services.AddLifecycleParticipant<UnlistedSagas>();
         services.AddSingleton<SagaServices>();
         services.AddPlacementDirector<SagaPlacement, SagaDirector>();
         services.AddSingleton<ISagaProgress, SagaProgress>();

@@ -90,7 +90,7 @@ public sealed partial class ClusterSagas
     public async Task<IReadOnlyList<SagaStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default)
     {
         CheckLimit(limit);
-        var shards = await Task.WhenAll(Shards.Select(shard => shard.ListAsync(limit, cancellationToken))).ConfigureAwait(false);
+        var shards = await AskShardsAsync(shard => shard.ListAsync(limit, cancellationToken), cancellationToken).ConfigureAwait(false);
         return await Task
             .WhenAll(InOrder(shards.SelectMany(shard => shard), null).Take(limit).Select(entry => StatusAsync(entry, cancellationToken)))
             .ConfigureAwait(false);
@@ -107,7 +107,8 @@ public sealed partial class ClusterSagas
     {
         ArgumentNullException.ThrowIfNull(filter);
         CheckLimit(limit);
-        var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(filter, limit, cancellationToken))).ConfigureAwait(false);
+        var shards = await AskShardsAsync(shard => shard.FindAsync(filter, limit, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
         var total = shards.Sum(shard => shard.Total);
         var endedSince = filter.MayHaveEnded && shards.Max(shard => shard.EndedSince) is { } since && !(filter.From >= since)
             ? since
@@ -198,6 +199,13 @@ public sealed partial class ClusterSagas
     }
 
     /// <summary>Recognizes Orleans' exceptions, which reach a caller in a silo.</summary>
+    /// <summary>Asks each shard of the index, once that has the sagas which were started before this call.</summary>
+    private async Task<T[]> AskShardsAsync<T>(Func<ISagaShardGrain, Task<T>> ask, CancellationToken cancellationToken)
+    {
+        await Shards.First().FlushAsync(cancellationToken).ConfigureAwait(false);
+        return await Task.WhenAll(Shards.Select(ask)).ConfigureAwait(false);
+    }
+
     private static bool IsUnanswered(Exception failure, CancellationToken cancellationToken) =>
         failure is TimeoutException || FailoverFilter.IsUndelivered(failure, cancellationToken);
 

@@ -8,6 +8,7 @@ namespace Cluster.Faults.Sagas;
 public sealed partial class SagaFaultTests
 {
     private const string Place = "waiting-place";
+    private const string OtherPlace = "unlisted-place";
     private const int OfEach = 12;
     private static readonly TimeSpan Months = TimeSpan.FromDays(90);
 
@@ -70,12 +71,37 @@ public sealed partial class SagaFaultTests
         Assert.Equal(Stock - (3 * OfEach) - winners.Count, await Trips.Stock.LeftAsync(client, "flight", Place, Token));
     }
 
+    [LongestTheory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task SilosKilled_BeforeTheyListTheirSagas_TheIndexStillGetsThem(int killed)
+    {
+        var cluster = await silos.StandAsync();
+        var client = await cluster.ConnectAsync();
+        await Eventually.TrueAsync(() => OpenAsync(client, OtherPlace), "the shelves are filled");
+        await EndsAsync(await StartAsync(client, "warm-up", _ => TimeSpan.Zero, Months, OtherPlace));
+        var group = $"unlisted{killed}";
+        await EndsAsync(await StartAsync(client, $"{group}-ended", _ => TimeSpan.Zero, Months, OtherPlace));
+        await StartAsync(client, $"{group}-waiting", _ => Months, Months, OtherPlace);
+
+        var victims = cluster.Nodes.Take(killed).ToList();
+        victims.ForEach(node => node.Kill());
+        await Task.WhenAll(victims.Select(node => cluster.StartAsync(node.Name)));
+
+        // A search calls only the sagas that the index has.
+        var found = await Eventually.GivesAsync(
+            () => AnsweredAsync(() => client.Sagas.FindAsync(new SagaFilter { Text = group }, cancellationToken: Token)),
+            list => list.Total == 2 * OfEach);
+        Assert.Equal(OfEach, found.Sagas.Count(saga => saga.State == SagaState.Compensated));
+        await client.Sagas.TerminateAsync(new SagaFilter { Text = group }, "test", cancellationToken: Token);
+    }
+
     private static Task<SagaHandle[]> StartAsync(
-        ClusterClient client, string group, Func<int, TimeSpan> timeout, TimeSpan coolingOff) =>
+        ClusterClient client, string group, Func<int, TimeSpan> timeout, TimeSpan coolingOff, string place = Place) =>
         Task.WhenAll(Enumerable.Range(0, OfEach).Select(number =>
         {
             var id = $"{group}-{number}";
-            var request = new TripRequest { Traveller = id, Destination = Place, DecideWithin = timeout(number), CoolingOff = coolingOff };
+            var request = new TripRequest { Traveller = id, Destination = place, DecideWithin = timeout(number), CoolingOff = coolingOff };
             return client.Sagas.StartAsync(nameof(TripWithApprovalSaga), id, request, Token);
         }));
 

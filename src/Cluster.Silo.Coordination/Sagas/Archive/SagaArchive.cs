@@ -95,6 +95,12 @@ internal sealed class SagaArchive(int shard, SagaServices services)
         }
     }
 
+    public async Task<List<(string Id, RegisterValue<SagaRecord> Read)>> ReadAsync(IEnumerable<string> ids, CancellationToken token) =>
+    [
+        .. (await services.Registers.ReadReservedAsync<SagaRecord>([.. ids.Select(id => ReservedNames.Sagas + id)], token))
+            .Select(read => (read.Key[ReservedNames.Sagas.Length..], read.Value with { Value = read.Value.Value?.Migrated() })),
+    ];
+
     /// <summary>A storage provider may throw any exception, and the caller may lack its type.</summary>
     private static async Task<T> UseStorageAsync<T>(Task<T> use, string consequence)
     {
@@ -109,10 +115,4 @@ internal sealed class SagaArchive(int shard, SagaServices services)
     }
 
     private Register<SagaRecord> RegisterOf(string sagaId) => services.Registers.GetReserved<SagaRecord>(ReservedNames.Sagas + sagaId);
-
-    private async Task<List<(string Id, RegisterValue<SagaRecord> Read)>> ReadAsync(IEnumerable<string> ids, CancellationToken token) =>
-    [
-        .. (await services.Registers.ReadReservedAsync<SagaRecord>([.. ids.Select(id => ReservedNames.Sagas + id)], token))
-            .Select(read => (read.Key[ReservedNames.Sagas.Length..], read.Value with { Value = read.Value.Value?.Migrated() })),
-    ];
 }

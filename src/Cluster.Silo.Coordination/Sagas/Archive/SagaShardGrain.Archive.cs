@@ -17,6 +17,18 @@ internal sealed partial class SagaShardGrain
         return await Archive.PurgeAsync(sagaIds, filter, id => ChangeAsync(index => index.Purge(id)), cancellationToken);
     }
 
+    /// <summary>Takes the archive's turn, so that no purge comes between the read of a record and the write of its entry.</summary>
+    public async Task RecoverAsync(string[] sagaIds, CancellationToken cancellationToken)
+    {
+        var index = await LoadAsync(cancellationToken);
+        using var turn = await SemaphoreTurn.TakeAsync(_archiveTurn, cancellationToken);
+        var found = (await Archive.ReadAsync(sagaIds.Where(id => !index.IsUnsettled(id)), cancellationToken))
+            .Where(saga => saga.Read.Value is { ArchivePage: null }).Select(saga => saga.Read.Value!.EntryOf(saga.Id)).ToList();
+        await RecordAllAsync(found);
+        if (found.Exists(entry => !entry.IsSettled))
+            await CheckAsync(cancellationToken);
+    }
+
     private void ArchiveLater(string sagaId)
     {
         Archive.Add(sagaId);

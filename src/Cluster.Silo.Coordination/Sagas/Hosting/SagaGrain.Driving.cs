@@ -10,8 +10,6 @@ internal sealed partial class SagaGrain
 {
     private readonly List<(long Write, TaskCompletionSource<bool> Signal)> _waiting = [];
     private RegisterVersion _version;
-    private bool _isListed;
-    private Task? _listing;
 
     /// <summary>Advances the driver and executes its effects. Call this after every input to the driver.</summary>
     private void Pump()
@@ -71,7 +69,7 @@ internal sealed partial class SagaGrain
 
     private async Task SaveAsync(SagaDriver driver, SagaRecord record)
     {
-        var isWritten = await WriteAsync(driver, record);
+        var isWritten = _isLoaded ? await WriteAsync(driver, record) : await TryCreateAsync(driver, record);
         if (driver != _driver)
             return;
         if (!isWritten)
@@ -82,11 +80,12 @@ internal sealed partial class SagaGrain
             return;
         }
 
-        // The saga is durable now, but must not run a step or respond before the index lists it. Otherwise no shard would resume it after a
-        // crash. The same applies to a saga that wakes up, because its shard has stopped calling it.
-        if (!_isListed || driver.Durable is { IsIdle: true })
-            await RecordInIndexAsync(record);
-        _isListed = true;
+        // A saga that wakes up gets another entry, because its shard has stopped calling it.
+        var isNew = _loaded is null && driver.LastWrite == 0;
+        if (isNew || driver.Durable is { IsIdle: true })
+            services.Lister.Add(record.EntryOf(Id));
+        if (isNew)
+            await AdmitAsync(record);
         var hadEnded = Known is null or { IsFinal: true };
         driver.Saved();
         if (record.IsFinal && !hadEnded)
@@ -119,40 +118,44 @@ internal sealed partial class SagaGrain
         return true;
     }
 
-    /// <summary>Indexes a saga that another activation stored, in case it crashed first. No shard wakes an unindexed saga.</summary>
-    private Task ListAsync(SagaRecord record) => _listing ??= RecordInIndexAsync(record);
-
-    private Task RecordInIndexAsync(SagaRecord record)
+    /// <summary>Writes the first record once, without knowing whether the saga exists. Drops the driver unless that succeeds.</summary>
+    private async Task<bool> TryCreateAsync(SagaDriver driver, SagaRecord record)
     {
-        var entry = new SagaEntry(Id, record.Kind, record.Version, record.State, record.StartedAt, record.EndedAt, record.IsSettled);
-        var shard = GrainFactory.GetGrain<ISagaShardGrain>(SagaShards.Of(Id));
+        try
+        {
+            if (await TryWriteAsync(driver, record))
+                return true;
+        }
+        catch (ClusterException e)
+        {
+            _waiting.ForEach(waiting => waiting.Signal.TrySetException(e));
+        }
 
-        // The shard may be moving, or its registers may have no quorum.
-        return Retry.Always(services.Time, e => logger.IndexFailed(e, Id))
-            .RunAsync(() => shard.RecordAsync(entry, _stopping.Token), _stopping.Token);
+        StopDriving();
+        return false;
+    }
+
+    /// <summary>A new saga waits while its shard takes no entries, so that a full one runs no more sagas.</summary>
+    private async Task AdmitAsync(SagaRecord record)
+    {
+        _isLoaded = true;
+        services.Telemetry.Started(record.Kind);
+        while (services.Lister.IsBehind(Id) && !await services.Lister.TryFlushAsync(SagaShards.Of(Id)))
+            await Task.Delay(TimeSpan.FromSeconds(1), services.Time, _stopping.Token);
     }
 
     private void Settled(SagaRecord record)
     {
         StopDriving();
         (_loaded, _problem) = (record, null);
-        _ = ObserveAsync(SettleAsync(record));
+        Settle(record);
     }
 
-    private async Task SettleAsync(SagaRecord record)
+    private void Settle(SagaRecord record)
     {
-        try
-        {
-            await RecordInIndexAsync(record);
-            if (_stopping.IsCancellationRequested || _driver is not null)
-                return;
-            DelayDeactivation(TimeSpan.Zero);
-            this.DeactivateSoon(() => _driver is null);
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            // The next activation updates the index.
-        }
+        services.Lister.Add(record.EntryOf(Id));
+        DelayDeactivation(TimeSpan.Zero);
+        this.DeactivateSoon(() => _driver is null);
     }
 
     /// <summary>Discards the cached state, which may be stale, and deactivates. A later call reloads the record.</summary>

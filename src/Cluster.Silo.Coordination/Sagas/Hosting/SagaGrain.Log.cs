@@ -23,8 +23,8 @@ internal static partial class SagaGrainLog
     [LoggerMessage(6, LogLevel.Error, "Saga {SagaId} cannot continue. {Problem}")]
     public static partial void Blocked(this ILogger logger, string sagaId, string problem);
 
-    [LoggerMessage(7, LogLevel.Warning, "Saga {SagaId}: the index cannot be updated; trying again.")]
-    public static partial void IndexFailed(this ILogger logger, Exception exception, string sagaId);
+    [LoggerMessage(7, LogLevel.Warning, "Shard {Shard} of the index of sagas cannot be updated; trying again.")]
+    public static partial void IndexFailed(this ILogger logger, Exception exception, int shard);
 
     [LoggerMessage(8, LogLevel.Warning, "Saga {SagaId}: the message {Key} could not be delivered, and will be retried. {Reason}")]
     public static partial void MessageFailed(this ILogger logger, Exception exception, string sagaId, string key, string reason);

@@ -154,7 +154,7 @@ internal sealed partial class SagaGrain
         {
             Pump();
         }
-        else if (SleepsUntil is not null && !_wasCalled && _listing is not { IsCompleted: false })
+        else if (SleepsUntil is not null && !_wasCalled)
         {
             DelayDeactivation(TimeSpan.Zero);
             DeactivateOnIdle();

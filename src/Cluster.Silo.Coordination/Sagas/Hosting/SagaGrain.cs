@@ -73,6 +73,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private async Task<bool?> StartAsync(SagaStart start, int? version, SagaParent? parent, CancellationToken cancellationToken)
     {
+        if (!_isLoaded)
+            await CreateIfAbsentAsync(start, version, parent).WaitAsync(cancellationToken);
+
         while (true)
         {
             if ((await LoadAsync(needsDetails: false, cancellationToken) ?? Known) is { } known)
@@ -81,8 +84,6 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                 if (parent is not null && known.Parent != parent)
                     throw new ArgumentException($"The saga {Id} exists and is not a child of {parent.Id}.", nameof(parent));
 
-                if (!_isListed && !known.IsSettled)
-                    await ListAsync(known).WaitAsync(cancellationToken);
                 return known.Incarnation == start.Request;
             }
 
@@ -96,6 +97,29 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             if (await DurableAsync(cancellationToken))
                 continue;
         }
+    }
+
+    /// <summary>
+    /// Writes a new saga without reading first. The write fails if the saga exists. Other calls wait meanwhile, because they would take the
+    /// saga for a missing one. A start that would be refused does nothing here, since it succeeds if the saga exists.
+    /// </summary>
+    private async Task CreateIfAbsentAsync(SagaStart start, int? version, SagaParent? parent)
+    {
+        using var turn = await SemaphoreTurn.TakeAsync(_loading, _stopping.Token);
+        if (_isLoaded || services.Catalog.Find(start.Kind, version) is not { } definition)
+            return;
+
+        try
+        {
+            _version = RegisterVersion.None;
+            Accept(definition, start, parent);
+        }
+        catch (Exception e) when (e is ArgumentException or RegisterQuotaException)
+        {
+            return;
+        }
+
+        await DurableAsync(_stopping.Token);
     }
 
     public async Task<bool?> CheckStartAsync(SagaStart start, CancellationToken cancellationToken)
@@ -225,7 +249,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             ? await new SagaArchive(SagaShards.Of(Id), services).ExpandAsync(Id, stored)
             : null;
         (_loaded, _version) = (whole, found.Exists ? found.Version : RegisterVersion.None);
-        (_isLoaded, _isListed, _listing) = (true, false, null);
+        _isLoaded = true;
         if (_loaded is { IsSettled: false } record)
         {
             TakeOver(record);
@@ -233,7 +257,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         else if (_loaded is not null)
         {
             (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
-            _ = ObserveAsync(SettleAsync(_loaded)); // The silo may have crashed between the last write and the index update.
+            Settle(_loaded); // The silo may have crashed between the last write and the index update.
         }
 
         return null;
@@ -270,7 +294,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             Parent = parent,
             Data = data,
             StartedAt = Now,
-            TraceParent = services.Telemetry.Started(definition.Name),
+            TraceParent = services.Telemetry.BeginTrace(definition.Name),
         }, isNew: true);
     }
 
@@ -299,6 +323,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     private void TakeOver(SagaRecord record)
     {
         (_definition, _problem) = services.Catalog.Find(record, services.Serializer);
+        if (!_wasResumed)
+            services.Lister.Add(record.EntryOf(Id));
+
         if (_definition is null)
         {
             // Another silo may have the saga's code, or this one after a restart. The shard's next check tries again.
@@ -320,11 +347,6 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         {
             logger.TakenOver(Id, record.Kind, record.State.ToString());
             services.Telemetry.TakenOver();
-        }
-        else if (!_wasResumed)
-        {
-            // A saga is normally indexed after its claim, but an idle saga writes no claim.
-            _ = ObserveAsync(ListAsync(record));
         }
 
         Drive(_definition, record, isNew: false);

@@ -17,6 +17,10 @@ internal interface ISagaHost : IGrainService
     [Alias("Handlers"), ResponseTimeout("00:00:03")]
     Task<HandlerOffer?> FindHandlersAsync(byte[] content);
 
+    /// <inheritdoc cref="SagaLister.FlushAsync"/>
+    [Alias("Flush"), ResponseTimeout("00:00:03")]
+    Task FlushAsync();
+
     /// <summary>Runs one handler. The caller applies the time limit.</summary>
     [Alias("Handle"), ResponseTimeout("1.00:00:00")]
     Task HandleAsync(string handler, byte[] content, string key);
@@ -25,7 +29,7 @@ internal interface ISagaHost : IGrainService
 [Reentrant]
 internal sealed class SagaHost(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, SagaCatalog catalog, OutboxHandlers handlers,
-    SagaTelemetry telemetry, IHostApplicationLifetime lifetime)
+    SagaTelemetry telemetry, SagaLister lister, IHostApplicationLifetime lifetime)
     : GrainService(id, silo, loggers), ISagaHost
 {
     private readonly ILogger _logger = loggers.CreateLogger<SagaHost>();
@@ -34,6 +38,8 @@ internal sealed class SagaHost(
     public SagaTelemetry Telemetry => telemetry;
 
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync() => Task.FromResult(catalog.Kinds);
+
+    public Task FlushAsync() => lister.FlushAsync();
 
     public Task<HandlerOffer?> FindHandlersAsync(byte[] content) =>
         RunAsync(() => Task.FromResult(handlers.TryRead(content, out var type, out _) ? handlers.OfferFor(type) : null));

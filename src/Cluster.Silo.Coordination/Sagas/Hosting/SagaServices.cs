@@ -12,6 +12,7 @@ internal sealed class SagaServices(
     OutboxHandlers handlers,
     Subscriptions subscriptions,
     SagaSilos silos,
+    SagaLister lister,
     ClusterRegisters registers,
     RegisterSpace space,
     IGrainFactory grains,
@@ -29,6 +30,8 @@ internal sealed class SagaServices(
     public Subscriptions Subscriptions => subscriptions;
 
     public SagaSilos Silos => silos;
+
+    public SagaLister Lister => lister;
 
     public ClusterRegisters Registers => registers;
 

@@ -35,6 +35,18 @@ internal sealed class SagaSilos(SiloCalls<ISagaHost> silos, ILocalSiloDetails lo
         Type? type, byte[] content, CancellationToken cancellationToken) =>
         AskAsync(type, host => host.FindHandlersAsync(content), cancellationToken);
 
+    /// <inheritdoc cref="ISagaShardGrain.FlushAsync"/>
+    public Task FlushAsync(CancellationToken cancellationToken)
+    {
+        return Task.WhenAll(silos.Active.Select(silo => silos.AskAsync(silo, CallAsync, Once, cancellationToken)));
+
+        static async Task<bool> CallAsync(ISagaHost host)
+        {
+            await host.FlushAsync();
+            return true;
+        }
+    }
+
     /// <summary>Runs a handler on another silo, and stops waiting if that silo dies.</summary>
     public async Task HandleAsync(SiloAddress silo, string handler, byte[] content, string key, CancellationToken cancellationToken)
     {

@@ -57,13 +57,14 @@ internal sealed class SagaTelemetry : IDisposable
         return activity;
     }
 
-    /// <summary>Counts an accepted saga and starts its trace. Returns the trace parent for its steps.</summary>
-    public string? Started(string kind)
+    /// <summary>Starts a saga's trace. Returns the trace parent for its steps.</summary>
+    public string? BeginTrace(string kind)
     {
-        _started.Add(1, new TagList { { "kind", kind } });
         using var activity = Activities.StartActivity($"saga {kind}");
         return (activity ?? Activity.Current)?.Id;
     }
+
+    public void Started(string kind) => _started.Add(1, new TagList { { "kind", kind } });
 
     public void TakenOver() => _takeovers.Add(1);
 

@@ -85,6 +85,8 @@ internal sealed record SagaRecord
     /// <summary>The record in its present form. Every reader of a register or an archive page calls this.</summary>
     public SagaRecord Migrated() => this with { Steps = SagaMigration.Apply(Steps, step => step.Name) };
 
+    public SagaEntry EntryOf(string sagaId) => new(sagaId, Kind, Version, State, StartedAt, EndedAt, IsSettled);
+
     /// <summary>The part of a settled record that stays in its register.</summary>
     public SagaRecord Archived(string page) => new()
     {

@@ -105,7 +105,7 @@ public sealed partial class ClusterSagas
 
         // A shard knows states only from reports, which a restart loses. So each unfinished saga is asked for its own.
         var stored = filter with { State = null, NeedsAttention = false };
-        var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(stored, int.MaxValue, cancellationToken)))
+        var shards = await AskShardsAsync(shard => shard.FindAsync(stored, int.MaxValue, cancellationToken), cancellationToken)
             .ConfigureAwait(false);
         var unfinished = shards.SelectMany(shard => shard.Entries)
             .Where(entry => entry.State is SagaState.Running or SagaState.Compensating);
@@ -128,7 +128,7 @@ public sealed partial class ClusterSagas
             }
             catch (SagaNotFoundException)
             {
-                // The index lists a saga before it starts.
+                // It has expired or was purged since.
                 return null;
             }
         }

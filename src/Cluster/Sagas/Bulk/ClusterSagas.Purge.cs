@@ -46,6 +46,8 @@ public sealed partial class ClusterSagas
         if (ids.Length == 0)
             return 0;
 
+        // A waiting entry would list a purged saga again.
+        await Shards.First().FlushAsync(cancellationToken).ConfigureAwait(false);
         var keys = await TransactionOutbox.ListKeysAsync(_registers, cancellationToken).ConfigureAwait(false);
         var starting = keys.Select(key => key.Split('/') is [StartKey, var id, _] ? id : "");
         var options = new ParallelOptions { MaxDegreeOfParallelism = PurgeParallelism, CancellationToken = cancellationToken };

@@ -6,9 +6,17 @@ namespace Cluster.Sagas;
 [Alias("Cluster.Sagas.ISagaShardGrain")]
 internal interface ISagaShardGrain : IGrainWithIntegerKey
 {
-    /// <summary>Durably records a saga as unsettled or settled. A settled saga stays settled.</summary>
-    [Alias("Record"), Idempotent]
-    Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken);
+    /// <summary>Durably records sagas as unsettled or settled. A settled saga stays settled.</summary>
+    [Alias("RecordAll"), Idempotent]
+    Task RecordAsync(SagaEntry[] entries, CancellationToken cancellationToken);
+
+    /// <summary>Records those of some sagas that the index lacks, and resumes them.</summary>
+    [Alias("Recover"), Idempotent]
+    Task RecoverAsync(string[] sagaIds, CancellationToken cancellationToken);
+
+    /// <summary>Makes all silos that respond send their waiting entries, to all shards.</summary>
+    [Alias("Flush"), Idempotent]
+    Task FlushAsync(CancellationToken cancellationToken);
 
     /// <summary>Lists the shard's sagas, unsettled ones first. Each group is newest first.</summary>
     [Alias("List"), Idempotent]

@@ -95,7 +95,7 @@ public sealed class SagaIndexTests
 
         await Task.WhenAll(sagas.Select((id, number) => Task.WhenAll(
             shard.ListAsync(limit: number + 1, Token),
-            shard.RecordAsync(Entry(id, number, isSettled: false), Token))));
+            shard.RecordAsync([Entry(id, number, isSettled: false)], Token))));
 
         Assert.Equal(sagas, (await shard.ListAsync(100, Token)).Select(entry => entry.Id).Order(StringComparer.Ordinal));
         Assert.Single(reads.Distinct());
@@ -140,7 +140,7 @@ public sealed class SagaIndexTests
         await Task.WhenAll(calls.Select(call => call.Settlement));
         Assert.Equal(50, (await shard.ListAsync(int.MaxValue, Token)).Count(entry => entry.IsSettled));
 
-        Task RecordAsync(string id, bool isSettled) => shard.RecordAsync(Entry(id, 1, isSettled), Token);
+        Task RecordAsync(string id, bool isSettled) => shard.RecordAsync([Entry(id, 1, isSettled)], Token);
     }
 
     private static SagaEntry Entry(string id, int minute, bool isSettled) =>

@@ -34,6 +34,8 @@ internal sealed class SagaIndex
 
     public bool IsUnsettled(string sagaId) => FindPage(sagaId) is { } number && !_pages[number][sagaId].IsSettled;
 
+    public bool HasSettled(string sagaId) => !IsUnsettled(sagaId) && Array.Exists(_pages, page => page.ContainsKey(sagaId));
+
     public IReadOnlyList<SagaEntry> Page(int number) => [.. _pages[number].Values];
 
     public void Load(int number, IEnumerable<SagaEntry> entries) =>

@@ -42,15 +42,13 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
     /// <summary>Cancels the token source but does not dispose it, because background work may still use its token.</summary>
     public void Dispose() => _stopping.Cancel();
 
-    public async Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken)
+    public Task RecordAsync(SagaEntry[] entries, CancellationToken cancellationToken)
     {
-        _sleepers.Wake(entry.Id);
-        await ChangeAsync(index => index.Record(entry)).WaitAsync(cancellationToken);
-        if (!entry.IsSettled)
-            return;
-        _notes.Remove(entry.Id);
-        ArchiveLater(entry.Id);
+        Array.ForEach(entries, entry => _sleepers.Wake(entry.Id));
+        return RecordAllAsync(entries).WaitAsync(cancellationToken);
     }
+
+    public Task FlushAsync(CancellationToken cancellationToken) => services.Silos.FlushAsync(cancellationToken);
 
     public async Task<IReadOnlyList<SagaEntry>> ListAsync(int limit, CancellationToken cancellationToken)
     {
@@ -74,8 +72,8 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
 
     public Task NoteAsync(string sagaId, SagaState state, bool needsAttention)
     {
-        // The notification may arrive after the saga has settled.
-        if (_index?.IsUnsettled(sagaId) != false)
+        // The notification may arrive before the saga's entry, or after the saga has settled.
+        if (_index?.HasSettled(sagaId) != true)
             _notes[sagaId] = (state, needsAttention);
         return Task.CompletedTask;
     }
@@ -97,6 +95,19 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
         return index.All.Where(entry => !(entry.IsSettled && entry.EndedAt < forgotten));
     }
 
+    /// <summary>Settlements come first, because they make room.</summary>
+    private Task RecordAllAsync(IEnumerable<SagaEntry> entries) =>
+        Task.WhenAll(entries.OrderByDescending(entry => entry.IsSettled).Select(RecordOneAsync));
+
+    private async Task RecordOneAsync(SagaEntry entry)
+    {
+        await ChangeAsync(index => index.Record(entry));
+        if (!entry.IsSettled)
+            return;
+        _notes.Remove(entry.Id);
+        ArchiveLater(entry.Id);
+    }
+
     private Task ChangeAsync(Func<SagaIndex, IReadOnlyList<int>> apply)
     {
         var change = new IndexChange(apply, new(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -109,6 +120,8 @@ internal sealed partial class SagaShardGrain(SagaServices services, IClusterMemb
     /// <summary>Writes all pending entries as one batch. Does not throw: a failure goes to the waiting callers.</summary>
     private async Task WriteWaitingAsync()
     {
+        // The caller adds the rest of its entries first.
+        await Task.Yield();
         using var turn = await SemaphoreTurn.TakeAsync(_writing);
         var batch = _waiting;
         _waiting = [];
