@@ -1,4 +1,5 @@
 using Cluster.Locks;
+using Cluster.Locks.Protocol;
 
 namespace Cluster.Tests.Locks;
 
@@ -24,6 +25,38 @@ public sealed class ClusterLockTests(LockCluster cluster)
 
         await using var next = await other.TryAcquireAsync("a", LockCluster.MaxWait, Token);
         Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task Callers_BeyondWhatAShardHasAcknowledged_KeepTheirOrder_AndDelayNoHolder()
+    {
+        var locks = cluster.NewClient();
+        var names = Enumerable.Range(0, 100_000).Select(n => $"crowd/{n}").Where(name => LockShards.Of(name) == 0).Take(501).ToList();
+        var held = new List<LockHandle>();
+        foreach (var name in names[1..])
+            held.Add(await locks.AcquireAsync(name, Token));
+
+        // Under the shard's lock, no acknowledgment arrives.
+        var other = cluster.NewClient();
+        await (await other.AcquireAsync(names[0], Token)).DisposeAsync();
+        using var withdrawal = new CancellationTokenSource();
+        List<Task<LockHandle>> blocked, ordered;
+        Task<LockHandle> withdrawn;
+        using (other.Session.ShardOf(names[0]).Enter())
+        {
+            blocked = names[1..].ConvertAll(name => other.AcquireAsync(name, Token).AsTask());
+            withdrawn = other.AcquireAsync(names[1], withdrawal.Token).AsTask();
+            ordered = [.. Enumerable.Range(0, 3).Select(_ => other.AcquireAsync(names[0], Token).AsTask())];
+        }
+
+        await withdrawal.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => withdrawn);
+        foreach (var next in ordered)
+            await (await next.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
+
+        Assert.DoesNotContain(blocked, waiting => waiting.IsCompleted);
+        held.ForEach(handle => handle.Dispose());
+        Array.ForEach(await Task.WhenAll(blocked).WaitAsync(LockCluster.MaxWait, Token), handle => handle.Dispose());
     }
 
     [Fact]

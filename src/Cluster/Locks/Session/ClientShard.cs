@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
@@ -19,6 +20,7 @@ internal sealed class ClientShard
         Link = link;
         Grain = session.Grains.GetGrain<ILockShardGrain>(link.Shard);
         Sender = new LockSender(session, Grain);
+        Deferred = new DeferredCallers(this);
     }
 
     public LockLink Link { get; }
@@ -31,6 +33,8 @@ internal sealed class ClientShard
 
     /// <summary>The exclusive locks for which this process's callers share one claim.</summary>
     public Dictionary<string, PooledLock> Pooled { get; } = [];
+
+    public DeferredCallers Deferred { get; }
 
     /// <summary>The current sender, shared by all shards that are believed to be on the same silo.</summary>
     public LockSender Sender { get; private set; }
@@ -48,6 +52,35 @@ internal sealed class ClientShard
 
     /// <summary>Defers an action to the end of the current scope, so that link callbacks do not reenter the link.</summary>
     public void Later(Action<TimeSpan> action) => _later.Enqueue(action);
+
+    /// <summary>Returns the lock that a caller shares with the others of this process, or null if it needs a claim of its own.</summary>
+    public PooledLock? FindPool(LockTerms terms, bool sticky, LockRequester behalf)
+    {
+        var isPooled = terms.Mode == LockMode.Exclusive && _session.Options.PassedOnLocally > 0 && behalf.IsAnonymous;
+        if (!isPooled)
+            return null;
+
+        var pooled = CollectionsMarshal.GetValueRefOrAddDefault(Pooled, terms.Name, out _) ??= new PooledLock(this, terms);
+        pooled.IsSticky = sticky;
+        return pooled;
+    }
+
+    /// <summary>Requests a lock for a caller.</summary>
+    public IClaimManager Ask(LocalWaiter waiter, LockTerms terms, bool sticky, LockRequester behalf, TimeSpan now)
+    {
+        if (FindPool(terms, sticky, behalf) is not { } pooled)
+        {
+            var own = new UnpooledLock(this, terms, waiter, behalf.Owner, behalf.Transaction);
+            own.Ask(now);
+            return own;
+        }
+
+        if (pooled.TryTake(now) is { } here)
+            waiter.SetResult(here);
+        else
+            pooled.Enqueue(waiter, now);
+        return pooled;
+    }
 
     public void SendBy(LockSender sender)
     {
@@ -73,6 +106,7 @@ internal sealed class ClientShard
         var now = _session.Now;
         while (_later.TryDequeue(out var action))
             action(now);
+        Deferred.Admit(now);
         var due = Link.SendDue;
         (LockSender?, bool) toAdd = default;
         if (due <= now)

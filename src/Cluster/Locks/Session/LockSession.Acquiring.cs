@@ -45,31 +45,20 @@ internal sealed partial class LockSession
 
         var behalf = LockRequester.Current;
         var shard = ShardOf(terms.Name);
-        var waiter = default(LocalWaiter);
+        LocalWaiter waiter;
         IClaimManager asked;
         using (shard.Enter())
         {
             var now = Now;
             if (LockOwner.Current is { IsReentrant: true } owner && owner.Holding(this, terms.Key)?.Reenter(terms.Mode, now) is { } again)
                 return new ValueTask<LockHandle?>(again);
-            if (terms.Mode == LockMode.Exclusive && Options.PassedOnLocally > 0 && behalf.IsAnonymous)
-            {
-                if (!shard.Pooled.TryGetValue(terms.Name, out var pooled))
-                    shard.Pooled.Add(terms.Name, pooled = new PooledLock(shard, terms));
-                pooled.IsSticky = sticky;
-                if (pooled.TryTake(now) is { } here)
-                    return new ValueTask<LockHandle?>(here);
-                waiter = new LocalWaiter { NoWait = timeout == TimeSpan.Zero };
-                pooled.Enqueue(waiter, now);
-                asked = pooled;
-            }
-            else
-            {
-                waiter = new LocalWaiter { NoWait = timeout == TimeSpan.Zero };
-                var own = new UnpooledLock(shard, terms, waiter, behalf.Owner, behalf.Transaction);
-                own.Ask(now);
-                asked = own;
-            }
+
+            var isDeferred = timeout != TimeSpan.Zero && shard.Deferred.IsNeeded;
+            if (!isDeferred && shard.FindPool(terms, sticky, behalf)?.TryTake(now) is { } here)
+                return new ValueTask<LockHandle?>(here);
+
+            waiter = new LocalWaiter { NoWait = timeout == TimeSpan.Zero };
+            asked = isDeferred ? shard.Deferred.Add(waiter, terms, sticky, behalf) : shard.Ask(waiter, terms, sticky, behalf, now);
         }
 
         return timeout == Timeout.InfiniteTimeSpan && !cancellationToken.CanBeCanceled

@@ -34,6 +34,9 @@ internal sealed partial class LockLink
         }
     }
 
+    /// <summary>The number of operations that the shard has yet to acknowledge.</summary>
+    public long Unacknowledged => _ops.Last - _ops.First + 1;
+
     /// <summary>Whether there is non-urgent output that could piggyback on another shard's message.</summary>
     public bool HasDeferredOutput => !_unanswered && Earlier(_lazyDue, _acknowledgeDue) != TimeSpan.MaxValue;
 
