@@ -21,6 +21,9 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
     /// <summary>The number of the current row, including a header.</summary>
     public long Number { get; private set; }
 
+    /// <summary>For each column, whether it is of a type of numbers and all its values so far are plain, as -12 and 1.5 are.</summary>
+    public bool[] HasPlainNumbers { get; } = [.. types.Select(type => Casts.IsInteger(type) || type.Name is "float4" or "float8")];
+
     public static PgException Malformed(string reason) => new(SqlState.BadCopyFormat, reason);
 
     public static PgException TooLarge() =>
@@ -68,12 +71,13 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
     private void WriteLine(ReadOnlySpan<byte> line, CancellationToken cancellationToken)
     {
         BeginRow(_lines.Fields.Count);
-        foreach (var field in _lines.Fields)
+        for (var column = 0; column < types.Count; column++)
         {
-            if (_lines.IsNull(line[field]))
+            var field = line[_lines.Fields[column]];
+            if (_lines.IsNull(field))
                 Write((byte)',');
             else
-                WriteValue(_lines.Decode(line[field]));
+                WriteValue(column, _lines.Decode(field));
         }
 
         EndRow(cancellationToken);
@@ -95,10 +99,10 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
             }
 
             BeginRow(count);
-            foreach (var type in types)
+            foreach (var (column, type) in types.Index())
             {
                 if (Bytes(4).Int32() is not -1 and var size)
-                    WriteValue(Encoding.UTF8.GetBytes(BinaryFormat.ToText(Bytes(size), type)));
+                    WriteValue(column, Encoding.UTF8.GetBytes(BinaryFormat.ToText(Bytes(size), type)));
                 else
                     Write((byte)',');
             }
@@ -123,8 +127,18 @@ internal sealed class CopyRows(CopyCommand copy, Stream data, IReadOnlyList<PgTy
     private void BeginRow(int values) =>
         Write(values == types.Count ? (byte)'0' : throw Malformed($"It has {values} values for {types.Count} columns."));
 
-    private void WriteValue(ReadOnlySpan<byte> text)
+    private static bool IsPlain(ReadOnlySpan<byte> number, PgType type)
     {
+        number = number is [(byte)'-', .. var rest] ? rest : number;
+        var point = type.DuckName is "FLOAT" or "DOUBLE" ? number.IndexOf((byte)'.') : -1;
+        return point < 0 ? IsDigits(number) : IsDigits(number[..point]) && IsDigits(number[(point + 1)..]);
+
+        static bool IsDigits(ReadOnlySpan<byte> text) => !text.IsEmpty && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9');
+    }
+
+    private void WriteValue(int column, ReadOnlySpan<byte> text)
+    {
+        HasPlainNumbers[column] = HasPlainNumbers[column] && IsPlain(text, types[column]);
         var span = _written.GetSpan((2 * text.Length) + 3);
         var length = 2;
         (span[0], span[1]) = ((byte)',', (byte)'"');

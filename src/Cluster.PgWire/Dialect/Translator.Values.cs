@@ -5,6 +5,13 @@ namespace Cluster.PgWire;
 /// <summary>The operands of expressions: constants, parameters, columns, calls and subqueries.</summary>
 internal sealed partial class Translator
 {
+    /// <summary>The value of a parameter. An untyped one gets its type from its first use.</summary>
+    public static Term ValueOf(int index, List<PgType?> types, List<Parameter>? values)
+    {
+        var value = Term.Untyped(types[index]?.Name == "bpchar" ? values?[index].Text?.TrimEnd(' ') : values?[index].Text);
+        return types[index] is { } type ? Casts.Convert(value, Casts.Plain(type)) : value with { OnTyped = to => types[index] ??= to };
+    }
+
     private static Term Number(string text) => Casts.Convert(
         Term.Untyped(text),
         int.TryParse(text, CultureInfo.InvariantCulture, out _) ? PgType.Int4
@@ -42,12 +49,9 @@ internal sealed partial class Translator
         return _reader.Take(".") ? _scope.Find(name, _reader.Name()) : _scope.Find(null, name);
     }
 
-    private Term Placeholder()
-    {
-        var index = PgWire.Statement.IndexOf(new(SqlTokenKind.Parameter, _reader.Read(), 0), Types.Count);
-        var value = Term.Untyped(Types[index]?.Name == "bpchar" ? values?[index].Text?.TrimEnd(' ') : values?[index].Text);
-        return Types[index] is { } type ? Casts.Convert(value, Casts.Plain(type)) : value with { OnTyped = to => Types[index] ??= to };
-    }
+    private Term Placeholder() => ValueOf(ParameterIndex(), Types, values);
+
+    private int ParameterIndex() => PgWire.Statement.IndexOf(new(SqlTokenKind.Parameter, _reader.Read(), 0), Types.Count);
 
     private Term TypedLiteral()
     {

@@ -5,6 +5,7 @@ internal sealed partial class Translator
 {
     /// <summary>Whether the statement puts values into the columns of an existing table.</summary>
     private bool _isFilling;
+    private RepeatedRow? _row;
 
     /// <summary>Returns the named columns, or all of them.</summary>
     public static List<Term> Choose(List<Term> columns, List<string> names)
@@ -63,10 +64,35 @@ internal sealed partial class Translator
         var names = _reader.Names();
         var columns = Choose(ColumnsOf(table, table), names);
         if (_reader.Next == "values")
-            return $"INSERT INTO {table} {NewRows(columns, names)}";
+        {
+            var start = _reader.Position;
+            var insert = $"INSERT INTO {table} {NewRows(columns, names)}";
+            (var end, _reader.Position) = (_reader.Position, start);
+            (_row, _reader.Position) = (ReadRepeatedRow(columns), end);
+            return insert;
+        }
 
         var rows = Project(Query(), (value, i) => Casts.Assign(value, columns.ElementAtOrDefault(i) ?? throw WrongCount()));
         return $"INSERT INTO {table} {NamesOf(columns.Take(Math.Max(names.Count, rows.Columns.Count)))} {rows.Sql}";
+    }
+
+    /// <summary>Reads VALUES again. Returns null unless it is a <see cref="RepeatedRow"/>.</summary>
+    private RepeatedRow? ReadRepeatedRow(List<Term> columns)
+    {
+        var row = new RepeatedRow([]);
+        for (var more = _reader.Take("values", "("); more; more = _reader.Take(","))
+        {
+            if (_reader.Next is not ['$', ..] || DialectReader.IsString(_reader.Next))
+                return null;
+
+            var (index, cast) = (ParameterIndex(), _reader.Take("::") ? TypeName() : default);
+            if (cast.Size is [_, ..])
+                return null;
+
+            row.Values.Add((index, cast.Type, columns[row.Values.Count]));
+        }
+
+        return _reader.Take(")") && _reader.Next is "" ? row : null;
     }
 
     private string NewRows(List<Term> columns, List<string> names)

@@ -1,7 +1,7 @@
 namespace Cluster.PgWire;
 
 /// <summary>A statement in DuckDB's SQL, with the values of its parameters in it, and the columns of a query.</summary>
-internal sealed record Translation(string Sql, IReadOnlyList<PgColumn>? Columns);
+internal sealed record Translation(string Sql, IReadOnlyList<PgColumn>? Columns, RepeatedRow? Row = null);
 
 /// <summary>Translates a statement of PostgreSQL's SQL into one of DuckDB's with the same meaning, or refuses it.</summary>
 /// <remarks>
@@ -77,7 +77,7 @@ internal sealed partial class Translator(
 
         var with = With();
         if (Write() is { } write)
-            return new(with + write, null);
+            return new(with + write, null, with.Length == 0 ? _row : null);
 
         var query = with.Length > 0 && _reader.Next is "with" or "(" ? Project(Query(), (column, _) => column) : Query();
         return new(with + query.Sql, query.Columns.ConvertAll(column =>

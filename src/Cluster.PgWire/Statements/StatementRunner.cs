@@ -15,6 +15,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     private volatile bool _isCanceled;
     private DateTimeOffset _requestedAt;
     private long? _authorizedAt;
+    private RepeatedRow? _lastRow;
 
     /// <summary>Whether statements have PostgreSQL's meaning, and not DuckDB's.</summary>
     public bool IsPostgres { get; } = login.Startup.GetValueOrDefault("database") == Translator.Database;
@@ -126,11 +127,16 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     public Task<string> WriteAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
+            if (_lastRow is { } row && row.Text == statement.Text && Transaction.TakesRowsOf(row.Columns))
+                return $"INSERT 0 {await LocateErrorAsync(AddAsync(row), null, null)}";
+
             var translation = await TranslateAsync(statement, values, stop);
             var sql = translation is null
                 ? new BoundSql(CatalogQuery.Rewrite(statement) ?? statement.Text, await TypeAsync(statement, values, stop))
                 : new(translation.Sql, []);
-            return await ApplyAsync(sql, translation is null ? statement : null, stop) switch
+            var result = await ApplyAsync(sql, translation is null ? statement : null, stop);
+            _lastRow = translation?.Row is { } staged ? staged with { Text = statement.Text, Columns = Transaction.Staged?.Columns } : null;
+            return result switch
             {
                 ("INSERT", var rows) => $"INSERT 0 {rows}",
                 (("COPY" or "UPDATE" or "DELETE" or "MERGE") and var command, var rows) => $"{command} {rows}",
@@ -138,6 +144,9 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
                     rows is null ? "CREATE TABLE AS" : $"SELECT {rows}",
                 var (command, _) => command,
             };
+
+            Task<long> AddAsync(RepeatedRow next) =>
+                Transaction.AddValuesAsync([LocalTimes.Within(settings.Zone, () => next.Convert(statement.Types, values))], stop);
         }, cancellationToken);
 
     /// <summary>Inserts the rows of a COPY, and returns their number.</summary>

@@ -22,6 +22,21 @@ internal sealed partial class Transaction
             : (Defer(reader, sql), null);
     }
 
+    /// <summary>Whether the block stages rows for the table that has this very list of columns.</summary>
+    public bool TakesRowsOf(List<(string Name, string Type)>? columns) =>
+        StagesWrites && Staged is { State: not StagedState.Dropped, Deferred: null } table && table.Columns == columns;
+
+    /// <summary>Drivers send a statement for each row, so constants wait until they are worth a file. Returns their number.</summary>
+    public async Task<long> AddValuesAsync(List<List<string>> rows, CancellationToken stop)
+    {
+        var length = rows.Sum(row => row.Sum(value => value.Length));
+        Staged = Staged! with { Values = Staged.Values.AddRange(rows), ValuesLength = Staged.ValuesLength + length };
+        if (Staged.ValuesLength > MaxValuesLength)
+            await FlushAsync(stop);
+
+        return rows.Count;
+    }
+
     /// <summary>Moves the rows of VALUES into a file, which also checks their values. Returns their number.</summary>
     public async Task<long> FlushAsync(CancellationToken stop) =>
         Staged is { Values.IsEmpty: false } table ? await AddAsync(table with { Values = [], ValuesLength = 0 }, table.ValueRows, stop) : 0;
@@ -150,12 +165,8 @@ internal sealed partial class Transaction
         if (with.Length > 0 || all.Any(value => TypeNote.In(value).Any() || IsRandom(value)))
             return await AddAsync(table, await ReadAsync(with + (table with { Values = [.. rows] }).ValueRows, stop), stop);
 
-        // Drivers send a statement for each row, so constants wait here until they are worth a file.
-        Staged = table with { Values = table.Values.AddRange(rows), ValuesLength = table.ValuesLength + all.Sum(value => value.Length) };
-        if (Staged.ValuesLength > MaxValuesLength)
-            await FlushAsync(stop);
-
-        return rows.Count;
+        Staged = table;
+        return await AddValuesAsync(rows, stop);
     }
 
     private static bool IsRandom(string sql) =>

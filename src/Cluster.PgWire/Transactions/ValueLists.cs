@@ -11,9 +11,10 @@ internal static class ValueLists
     public static string Query(StagedTable table)
     {
         var forms = table.Columns.ConvertAll(_ => new Dictionary<string, int>());
+        string[] places = [.. table.Columns.Select((_, i) => $"_row[{(2 * i) + 2}]")];
         var cells = table.Values.Select(row => row.SelectMany((value, i) =>
         {
-            var (form, constant) = Split(value, $"_row[{(2 * i) + 2}]");
+            var (form, constant) = Split(value, places[i]);
             forms[i].TryAdd(form, forms[i].Count);
             return new[] { $"{forms[i][form]}", constant };
         }));
@@ -27,6 +28,11 @@ internal static class ValueLists
     /// <summary>Replaces a string that is a whole value or is cast, and returns it. Anywhere else, DuckDB may need a literal.</summary>
     private static (string Form, string Constant) Split(string value, string replacement)
     {
+        // Most values are a string without quotes in it, or a cast of one.
+        var parts = value.Split('\'');
+        if (parts is ["", _, ""] or ["CAST(", _, [' ', 'A', 'S', ' ', ..]])
+            return (parts[0] + replacement + parts[2], parts[1]);
+
         var tokens = Tokens.Of(value).ToList();
         var at = tokens.FindIndex(token => token.Text is ['\'', ..] or "select");
         var isFree = tokens.At(at) is ['\'', ..] && (tokens.Count == 1 || (tokens.At(at - 1), tokens.At(at + 1)) is ("(", "as"));

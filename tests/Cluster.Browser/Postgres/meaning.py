@@ -1,5 +1,5 @@
 """Sends the same statements to Cluster and to PostgreSQL. Arguments: a check, the two ports, and for some checks a seed and a count."""
-import math, pathlib, random, re, sys, tempfile, uuid
+import contextlib, math, pathlib, random, re, sys, tempfile, uuid
 from datetime import date, time
 from decimal import Decimal
 
@@ -511,6 +511,31 @@ def check_copy():
             assert not load(OURS, data, "(id)")
         except psycopg.DataError:
             same("select * from scratch order by id, note")
+    same("drop table scratch")
+    same("create table scratch (small int2, big int8, single float4, twice float8)")
+    for data in b"-007\t9223372036854775807\t0.1\t-0.0\n1\t\\N\t16777217\t123456789.123456789\n", b" 1\t+2\t1e3\tNaN\n":
+        both(lambda connection: load(connection, data))
+    for data in b"32768\t1\t1\t1\n", b"1\t1.0\t1\t1\n", b"1\t1\t1" + b"0" * 40 + b"\t1\n", b"1\t1_0\t1\t1\n":
+        with contextlib.suppress(psycopg.DataError):
+            assert not load(OURS, data), data
+    same("select * from scratch order by small, big")
+    check_repeated_rows()
+
+
+def check_repeated_rows():
+    """A block translates the INSERT for its first row only."""
+    def insert(connection, rows):
+        with connection.transaction():
+            connection.cursor().executemany(
+                'insert into scratch ("Note", id, price, seen) values (%s, %s::bigint, %s, %s::timestamp without time zone)', rows)
+
+    same("drop table scratch")
+    same('create table scratch (id int, unused text, "Note" text, price numeric(6, 2), seen timestamptz)')
+    rows = [(note, n, f"{n}.005", f"2026-07-0{n + 1} 10:00") for n, note in enumerate(["a", "it's", "", "' AS x", None, "a\\b", "$1"])]
+    both(lambda connection: insert(connection, rows))
+    with contextlib.suppress(psycopg.DataError):
+        insert(OURS, rows + [("late", 9, "no number", "2026-07-01 10:00")])
+    same("select * from scratch order by id")
 
 
 def check_cursors():
