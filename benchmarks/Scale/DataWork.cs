@@ -11,12 +11,13 @@ namespace Cluster.Benchmarks.Scale;
 /// <summary>Jobs over generated files. A file that is already in the folder is used again.</summary>
 internal sealed class DataWork(string folder, double size)
 {
-    public static readonly string[] Rows = ["table", "sums", "join", "boosting", "stream", "pagerank", "words", "pipeline"];
+    public static readonly string[] Rows = ["table", "sums", "short-sums", "join", "boosting", "stream", "pagerank", "words", "pipeline"];
 
     public ScaleWork Create(string row) => row switch
     {
         "table" => Table(),
-        "sums" => Sums(),
+        "sums" => Sums(72e6),
+        "short-sums" => Sums(36e6),
         "join" => Join(),
         "boosting" => Boosting(),
         "stream" => Stream(),
@@ -36,22 +37,22 @@ internal sealed class DataWork(string folder, double size)
         });
     }
 
-    private ScaleWork Sums() => Query(
-        $"sums by {Scaled(1.5e6):N0} buyers over {Scaled(72e6):N0} rows",
-        $"SELECT buyer, count(*) AS items, sum(cents) AS total FROM '{Items()}' GROUP BY buyer ORDER BY total DESC, buyer LIMIT 100");
+    private ScaleWork Sums(double rows) => Query(
+        $"sums by {Scaled(1.5e6):N0} buyers over {Scaled(rows):N0} rows",
+        $"SELECT buyer, count(*) AS items, sum(cents) AS total FROM '{Items(rows)}' GROUP BY buyer ORDER BY total DESC, buyer LIMIT 100");
 
     private ScaleWork Join()
     {
         var orders = Copy("orders.parquet", $"SELECT range AS id, (hash(range, 4) % 50)::INT AS region FROM range({Scaled(36e6)})");
         return Query($"join of {Scaled(72e6):N0} and {Scaled(36e6):N0} rows", $"""
-            SELECT region, count(*) AS items, sum(cents) AS total FROM '{Items()}' i JOIN '{orders}' o ON i.order_id = o.id
+            SELECT region, count(*) AS items, sum(cents) AS total FROM '{Items(72e6)}' i JOIN '{orders}' o ON i.order_id = o.id
             GROUP BY region ORDER BY region
             """);
     }
 
-    private string Items() => Copy("items.parquet", $"""
+    private string Items(double rows) => Copy($"items-{Scaled(rows)}.parquet", $"""
         SELECT (hash(range, 1) % {Scaled(36e6)})::BIGINT AS order_id, (hash(hash(range)) % {Scaled(1.5e6)})::INT AS buyer,
-            (hash(-range) % 100000)::INT AS cents FROM range({Scaled(72e6)})
+            (hash(-range) % 100000)::INT AS cents FROM range({Scaled(rows)})
         """);
 
     private ScaleWork Boosting()
