@@ -45,12 +45,14 @@ internal sealed partial class TableUses
     public bool ShowsTables { get; private set; }
 
     public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) =>
-        Known.GetValue(query, _ => Of(database, text));
+        Known.GetValue(query, _ => Of(query.Tree is { } tree ? Read(tree) : Parse(database, text)));
 
-    public static TableUses Of(DuckDBConnection database, string text)
+    public static TableUses Of(DuckDBConnection database, string text) => Of(Parse(database, text));
+
+    private static TableUses Of(JsonNode tree)
     {
         var uses = new TableUses();
-        var nodes = Nodes(Parse(database, text)).ToList();
+        var nodes = Nodes(tree).ToList();
         nodes.ForEach(uses.SeeColumns);
         nodes.ForEach(uses.SeeTable);
         uses.Sources = nodes.FindAll(node => Text(node, "type") is "BASE_TABLE" or "TABLE_FUNCTION");

@@ -17,6 +17,8 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
     private const string ValuesTable = "\"cluster values\"";
     private const string TextsTable = "\"cluster texts\"";
 
+    private static readonly JsonDocumentOptions Deep = new() { MaxDepth = QueryTree.MaxDepth };
+
     private readonly List<string> _warnings = [];
 
     /// <summary>Writes the files and moves them to the silo's folder. Returns <see cref="WrittenRows"/> as JSON.</summary>
@@ -83,16 +85,17 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
 
     private bool IsSorted(string query) =>
         Statement.Check(database, query).Tree is { } tree
-        && JsonNode.Parse(tree, documentOptions: new() { MaxDepth = QueryTree.MaxDepth })!["statements"]![0]!["node"]!["modifiers"]!
+        && JsonNode.Parse(tree, documentOptions: Deep)!["statements"]![0]!["node"]!["modifiers"]!
             .AsArray().Any(modifier => (string?)modifier!["type"] == "ORDER_MODIFIER");
 
     private WrittenRows WriteTable(string query)
     {
-        var rows = output.Matching == ColumnMatching.Values ? InsertValues(query) : From(query);
+        var fitting = output.Matching == ColumnMatching.Values ? ColumnsOfFittingRow(query) : null;
+        var rows = output.Matching == ColumnMatching.Values && fitting is null ? InsertValues(query) : From(query);
         var isNew = output.Into.Count == 0;
         var columns = isNew
             ? ColumnAssignment.ForNewTable(ColumnsOf(rows), output, _warnings)
-            : ColumnAssignment.ForInsert(ColumnsOf(rows), output);
+            : ColumnAssignment.ForInsert(fitting ?? ColumnsOf(rows), output);
         var targets = columns.ConvertAll(column => column.Target);
         var partitions = ColumnAssignment.Find(targets, output.PartitionBy);
         if (partitions.Count == targets.Count)
@@ -104,6 +107,25 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             output.KeepsOrder ? writer.WriteInOrder($"SELECT {values} {rows}") : writer.Write($"SELECT {values} {rows}"),
             isNew ? targets.ConvertAll(one => StoredTypes.Describe(one.Name, new SqlType(one.Type)) with { Declared = one.Declared }) : [],
             [.. _warnings.Distinct()]);
+    }
+
+    /// <summary>Describes VALUES if it has one row that needs no check of its text. Those checks cost more than writing the row.</summary>
+    private IReadOnlyList<ResultColumn>? ColumnsOfFittingRow(string values)
+    {
+        var nodes = TableUses.Nodes(JsonNode.Parse(Statement.Check(database, values).Tree!, documentOptions: Deep)).ToList();
+        var targets = ColumnAssignment.Listed(output);
+        if (nodes.FindAll(node => TableUses.Text(node, "type") == "EXPRESSION_LIST") is not [var list]
+            || list["values"] is not (JsonArray and [JsonArray row])
+            || row.Count != targets.Count
+            || nodes.Exists(node => TableUses.Text(node, "class") == "DEFAULT"))
+        {
+            return null;
+        }
+
+        var given = ColumnsOf(From(values));
+        return given.Zip(targets, (value, column) => Fits(value.Type, column.ValueType)).All(fits => fits) ? given : null;
+
+        static bool Fits(string from, string to) => from == to || (LostPart.IsInteger(from) && LostPart.IsInteger(to));
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ internal sealed class TableFileWriter(
     /// <summary>A file may have this many times the usual size, because dividing it means writing it again.</summary>
     private const int MaxOversize = 2;
 
-    private const int GroupRows = 122_880;
+    private const int GroupRows = QueryOutput.GroupRows;
     private const int MinGroupRows = 2048;
     private const int PartitionsPerBatch = 32;
     private const string SortedTable = "\"cluster sorted\"";

@@ -5,6 +5,7 @@ internal sealed record QueryOutput
 {
     public const string Parquet = "parquet";
     public const int MaxPartitions = 10_000;
+    public const int GroupRows = 122_880;
     public const long DefaultFileBytes = MaxFileBytes / 2;
 
     /// <summary>Changing a row rewrites its file, so a larger one is divided.</summary>

@@ -19,6 +19,32 @@ public sealed class SmallFilesTests(SqlCluster cluster)
         Assert.Equal("11", await cluster.RowsAsync($"SELECT count(*) FROM trickle AT (VERSION => {versions[10]})"));
     }
 
+    [Fact]
+    public async Task SingleInserts_OfDoubles_AreSkippedByTheirBounds_ButNotWithNaN()
+    {
+        await cluster.ExecuteAsync("CREATE TABLE drops (x DOUBLE)");
+        foreach (var value in (string[])["1.5", "'NaN'", "'inf'", "0.1::DOUBLE + 0.2", "NULL"])
+            await cluster.ExecuteAsync($"INSERT INTO drops VALUES ({value}::DOUBLE)");
+
+        Assert.Equal("2", await cluster.RowsAsync("SELECT count(*) FROM drops WHERE x > 2"));
+        Assert.Equal("1", await cluster.RowsAsync("SELECT count(*) FROM drops WHERE x = 0.30000000000000004e0"));
+        Assert.Contains("Skipped 3 of 5 files", await PlanAsync("drops WHERE x = 7e0"), StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Update_OfOneRow_DividesItsFile_SoThatTheNextRewritesOnePiece()
+    {
+        await cluster.ExecuteAsync("CREATE TABLE ledger AS SELECT range AS id, hash(range) % 1000 AS cents FROM range(500000)");
+        await cluster.ExecuteAsync("UPDATE ledger SET cents = 0");
+        Assert.Contains("of 1 files", await PlanAsync("ledger"), StringComparison.Ordinal);
+
+        await cluster.ExecuteAsync("UPDATE ledger SET cents = 1 WHERE id = 7");
+        await cluster.ExecuteAsync("UPDATE ledger SET cents = 2 WHERE id = 400000");
+
+        Assert.Matches("Skipped [1-9] of [2-9] files", await PlanAsync("ledger WHERE id = 7"));
+        Assert.Equal("500000,500000,3", await cluster.RowsAsync("SELECT count(*), count(DISTINCT id), sum(cents) FROM ledger"));
+    }
+
     [LongestFact]
     public async Task Inserts_OfSeveralClientsIntoPartitions_KeepEachRowOnce_BesideDeletes()
     {

@@ -17,6 +17,9 @@ namespace Cluster.Silo.Sql.Statements;
 internal sealed class FileRewriter(
     QueryWorkers workers, FileStores stores, SiloCalls<ISqlPartHost> hosts, ILocalSiloDetails self, IOptions<ClusterSqlOptions> options)
 {
+    private const int FewRows = 16;
+    private const int Pieces = 8;
+
     private static readonly SqlQuestion Blank = new("", new byte[sizeof(int)], "", int.MaxValue);
 
     /// <summary>Adds the old and the new files to an edit.</summary>
@@ -40,7 +43,9 @@ internal sealed class FileRewriter(
             var inputs = InputsOf(file => file.RangeOf(position) is var range && !((long?)range.Min >= to || (long?)range.Max < from)
                 && range.Nulls != file.Rows);
             inputs.Tables.Add(await target.PinAsync(files, new(stores, inputs), stop).ConfigureAwait(false));
-            parts.Add(Part(run, queries.Rewrite(from, to), inputs, Count(files.Count, "file")));
+            var isSmallChange = run.Edit.Epoch is null && touched.Sum(one => one.Changed) <= FewRows;
+            var pieceBytes = isSmallChange ? PieceBytesOf(files) : null;
+            parts.Add(Part(run, queries.Rewrite(from, to), inputs, Count(files.Count, "file"), pieceBytes));
         }
 
         foreach (var file in changes.Where(file => file.RangeOf(position).Nulls > 0))
@@ -72,10 +77,20 @@ internal sealed class FileRewriter(
         }
     }
 
-    private QueryPart Part(ChangeRun run, string query, QueryInputs inputs, string reads)
+    /// <summary>
+    /// A file in which a few rows change is divided, so that the next such change rewrites less. Rows that never change stay in large
+    /// files. Returns null for files of about one row group. DuckDB ends a file after the group that exceeds the size.
+    /// </summary>
+    private static long? PieceBytesOf(List<TableFile> files)
+    {
+        var (bytes, groups) = (files.Sum(file => file.Length), files.Sum(file => file.Rows ?? 0) / (double)QueryOutput.GroupRows);
+        return groups < 2 ? null : (long)(0.75 * bytes / Math.Min(groups, Pieces));
+    }
+
+    private QueryPart Part(ChangeRun run, string query, QueryInputs inputs, string reads, long? pieceBytes = null)
     {
         // The margin keeps a file that has grown a little in one piece.
-        var output = run.Destination.Filling(new() { FileBytes = options.Value.FileBytes * 3 / 2 });
+        var output = run.Destination.Filling(new() { FileBytes = pieceBytes ?? options.Value.FileBytes * 3 / 2 });
         var write = new PartWrite([], JsonSerializer.Serialize(output), run.Destination, RewritesFiles: true);
         return new(query, [], reads) { Inputs = inputs, Write = write };
     }
