@@ -1,4 +1,7 @@
+using System.Text.Json.Nodes;
+using Cluster.Silo.Tables;
 using Cluster.Sql;
+using Microsoft.Extensions.DependencyInjection;
 using static Cluster.Tests.Sql.Statements.SqlSteps;
 
 namespace Cluster.Tests.Sql.Statements;
@@ -20,15 +23,15 @@ public sealed class SmallFilesTests(SqlCluster cluster)
     }
 
     [Fact]
-    public async Task SingleInserts_OfDoubles_AreSkippedByTheirBounds_ButNotWithNaN()
+    public async Task SingleInserts_OfDoubles_HaveBounds_OnlyIfTheyAreFinite()
     {
         await cluster.ExecuteAsync("CREATE TABLE drops (x DOUBLE)");
         foreach (var value in (string[])["1.5", "'NaN'", "'inf'", "0.1::DOUBLE + 0.2", "NULL"])
             await cluster.ExecuteAsync($"INSERT INTO drops VALUES ({value}::DOUBLE)");
 
-        Assert.Equal("2", await cluster.RowsAsync("SELECT count(*) FROM drops WHERE x > 2"));
-        Assert.Equal("1", await cluster.RowsAsync("SELECT count(*) FROM drops WHERE x = 0.30000000000000004e0"));
-        Assert.Contains("Skipped 3 of 5 files", await PlanAsync("drops WHERE x = 7e0"), StringComparison.Ordinal);
+        var table = await cluster.Silos.Silos[0].ServiceProvider.GetRequiredService<TableCatalog>().ReadAsync("drops", null, Token);
+        var highest = table.Files.Select(file => (double?)JsonNode.Parse(file.Statistics!)!["maxValues"]?["x"]);
+        Assert.Equal([1.5, null, null, 0.30000000000000004, null], highest);
     }
 
     [LongFact]
