@@ -47,8 +47,9 @@ internal static class PageTables
         new("files", "processor seconds", ["processor"], "learning --from-file", "learning --predict --scale 0.5"),
         new("graphs", "", ["processor", "memory"], "graphs --graphx artifacts/peers/bin/python"),
         new("scale", "", ["gain", "busiest silo", "all silos", "messages", "syncs"],
-            "scale --warm-ups 2 --only locks writes reads transfers table sums short-sums join boosting stream pagerank words "
-            + "--plot docs/images/scale.svg")
+            "scale --warm-ups 2 --only locks writes reads transfers table sums join boosting stream pagerank words "
+            + "--plot docs/images/scale.svg",
+            "scale --warm-ups 2 --only short-sums")
         { Layout = PageLayout.Measures },
         new("small-jobs", "seconds", ["time"], "scale --size 0.001 --default-splits --only table join boosting pagerank stream words")
         { Layout = PageLayout.Variants },
