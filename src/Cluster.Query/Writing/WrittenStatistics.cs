@@ -42,7 +42,10 @@ internal static partial class WrittenStatistics
     /// <summary>DuckDB reports no bounds for a file in which one row group has only nulls.</summary>
     private static bool NeedsFooter(TargetColumn column, Dictionary<string, string> statistics) =>
         statistics.GetValueOrDefault("null_count") != statistics.GetValueOrDefault("num_values")
-        && (!statistics.ContainsKey("max") || (MergedWrongly().IsMatch(column.Type) && !IsOneFiniteValue(statistics)));
+        && (!statistics.ContainsKey("max") || MayHaveWrongBounds(column, statistics));
+
+    private static bool MayHaveWrongBounds(TargetColumn column, Dictionary<string, string> statistics) =>
+        MergedWrongly().IsMatch(column.Type) && !IsOneFiniteValue(statistics);
 
     /// <summary>Such bounds were not merged. Reading the footer would cost more than writing the row.</summary>
     private static bool IsOneFiniteValue(Dictionary<string, string> statistics) => statistics.GetValueOrDefault("num_values") == "1"
